@@ -1,5 +1,5 @@
-//! Everyday failures with real clients. `klamm run` must name the cause of each, and the fix that
-//! it prints must make the case pass. The cases are in `tests/clients/python/everyday`.
+//! Everyday failures with real clients. `klamm run` must make the cause of each evident, and a
+//! fix that it prints must make the case pass. The cases are in `tests/clients/python/everyday`.
 
 use std::process::Command;
 use std::time::Duration;

@@ -37,7 +37,7 @@ pub(crate) fn run(Arguments { file, allow, json }: &Arguments) -> anyhow::Result
     Ok(if analysis.violations(allow).is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 
-/// Returns the possible causes of a command's failure, or the reason why there are none.
+/// Returns the account of a command's failure, or the reason why there is none.
 pub(crate) fn summary(recording: &anyhow::Result<Vec<u8>>) -> String {
     match recording.as_deref().map(analyze) {
         Ok(Ok(analysis)) => analysis.explanation(),

@@ -40,7 +40,7 @@ func TestPanicGetsFindingsAndReport(t *testing.T) {
 		if !strings.Contains(output, "panic: on purpose") || strings.Contains(output, "it fires at least once") {
 			t.Errorf("%s: the panic is not the only failure:\n%s", name, output)
 		}
-		if !strings.Contains(output, "note[no-client]") || !strings.Contains(output, "report was written to "+reports.folder) {
+		if !strings.Contains(output, "guess[no-client]") || !strings.Contains(output, "report was written to "+reports.folder) {
 			t.Errorf("%s: no findings or no report:\n%s", name, output)
 		}
 	}

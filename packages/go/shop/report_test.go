@@ -71,7 +71,7 @@ func TestReportsFollowEnvironment(t *testing.T) {
 			t.Parallel()
 			environment := append(reporting(t).environment, failing+"=a rejected request")
 			output, err := selfTest("TestFailures", append(environment, given.environment...)...).CombinedOutput()
-			_, want, found := strings.Cut(strings.Replace(string(output), "klamm: note[no-client]", "", 1), "klamm: ")
+			_, want, found := strings.Cut(strings.Replace(string(output), "klamm: topics:", "", 1), "klamm: ")
 			if err == nil || found != (given.want != none) || !strings.HasPrefix(want, given.want) {
 				t.Errorf("%v, and the output lacks %q:\n%s", err, given.want, output)
 			}

@@ -10,7 +10,7 @@ import { reporting, startOf } from "./report.js";
 
 /** The lines about the missing client and the seed, which these tests do not need. */
 const DIAGNOSIS =
-  /^klamm: note\[no-client\].*\n(klamm: {3}.*\n)+klamm: set KLAMM_SEED=\d+ .*\n(klamm: set KLAMM_REPORT=1 .*\n)?/;
+  /^klamm: clients: none.*\nklamm: guess\[no-client\].*\n(klamm: {3}.*\n)+klamm: set KLAMM_SEED=\d+ .*\n(klamm: set KLAMM_REPORT=1 .*\n)?/;
 
 /** Writes a report with the given environment, and returns the stderr output after the diagnosis. */
 async function report(t, environment, name, failure) {

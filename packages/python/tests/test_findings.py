@@ -89,7 +89,7 @@ def test_failure_message_has_the_findings_of_its_own_test(pytester):
         assert DUPLICATE in text
         assert "close the connection after handling the 1st Produce request" in text
         assert "KLAMM_REPORT=1" in text
-    for of_first in (DUPLICATE, "close the connection", "klamm: topics:"):
+    for of_first in (DUPLICATE, "close the connection", "got 2 records"):
         assert of_first not in second.longreprtext
 
 

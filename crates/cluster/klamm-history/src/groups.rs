@@ -3,27 +3,14 @@
 use klamm_broker::subscription_topics;
 use klamm_common::state::GroupState;
 use klamm_common::trace::cause::RemovalCause;
-use klamm_common::{ConnectionId, GroupEvent, TopicPartition, TraceEvent, TraceKind};
+use klamm_common::{ConnectionId, GroupEvent, TraceEvent, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::api::api_of;
 use klamm_wire::messages::ResponseKind;
-use klamm_wire::{ErrorCode, Request, Response, StrBytes};
+use klamm_wire::{Request, Response, StrBytes};
 
 use crate::member_table::{MemberNumber, MemberTable};
 use crate::members::is_join;
-use crate::{Cluster, FaultRef, History, Member, MemberKey, Moment, Outcome, Sent};
-
-/// The latest of a member's failed requests to join.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FailedJoins {
-    pub api: &'static str,
-    /// The error, or `None` if there was no response.
-    pub error: Option<ErrorCode>,
-    pub fault: Option<FaultRef>,
-    pub count: usize,
-    /// The group's partition of `__consumer_offsets`, if its ISR was below the minimum.
-    pub below_min_isr: Option<TopicPartition>,
-}
+use crate::{FaultRef, History, Member, MemberKey, Moment, Outcome, Sent};
 
 /// A member that its coordinator has just removed.
 #[derive(Debug)]
@@ -52,24 +39,6 @@ pub struct Group {
     pub rebalanced: Moment,
     /// The removal of the last member, if none has been admitted since.
     pub emptied: Option<Moment>,
-}
-
-impl Member {
-    fn on_failed_join(
-        &mut self,
-        sent: &Sent,
-        error: Option<ErrorCode>,
-        below_min_isr: Option<TopicPartition>,
-    ) {
-        let earlier = self.failed_joins.take().filter(|failed| failed.error == error);
-        self.failed_joins = Some(FailedJoins {
-            api: api_of(&sent.request).name,
-            error,
-            fault: sent.fault,
-            count: earlier.map_or(0, |failed| failed.count) + 1,
-            below_min_isr,
-        });
-    }
 }
 
 impl Group {
@@ -308,12 +277,7 @@ impl History {
         Some(())
     }
 
-    pub(crate) fn end_member_request(
-        &mut self,
-        cluster: &dyn Cluster,
-        sent: &Sent,
-        response: Option<&Response>,
-    ) {
+    pub(crate) fn end_member_request(&mut self, sent: &Sent, response: Option<&Response>) {
         let Some(mut key) = MemberKey::of(&sent.request) else { return };
         let (now, response) = (self.now, response.and_then(MemberResponse::of));
         let outcome = response.as_ref().map_or(Outcome::NoResponse, |response| response.outcome);
@@ -338,28 +302,7 @@ impl History {
         if extends_session(&sent.request) && outcome != Outcome::NoResponse {
             member.heartbeat_outcome = outcome;
         }
-        let may_assign = matches!(
-            sent.request,
-            Request::JoinGroup(_) | Request::SyncGroup(_) | Request::ConsumerGroupHeartbeat(_)
-        );
-        if !may_assign || member.left.is_some() {
-            return;
-        }
-        match outcome {
-            Outcome::Succeeded => {
-                let api = api_of(&sent.request).name;
-                member.failed_joins.take_if(|failed| has_assignment || failed.api == api);
-            }
-            // These are steps of a normal join, or the consumer has stopped waiting.
-            Outcome::Failed(ErrorCode::MemberIdRequired | ErrorCode::RebalanceInProgress)
-            | Outcome::NoResponse
-                if sent.fault.is_none() => {}
-            Outcome::NoResponse => member.on_failed_join(sent, None, None),
-            Outcome::Failed(error) => {
-                member.on_failed_join(sent, Some(error), cluster.offsets_partition_below_min_isr(&key.group));
-            }
-        }
-        if has_assignment {
+        if has_assignment && member.left.is_none() {
             let partitions = member.assignment().cloned().collect();
             member.assignments.push((now, partitions));
         }

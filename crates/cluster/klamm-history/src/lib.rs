@@ -55,7 +55,7 @@ pub use self::consuming::{Attribution, PartitionFacts};
 pub use self::event::{ClientEvent, ClientRequest, Clients, Event, Instant, Subscription};
 pub use self::fate::{ElectedLog, Fate, Presence};
 pub use self::fetches::Fetch;
-pub use self::groups::{FailedJoins, Group, RemovedMember};
+pub use self::groups::{Group, RemovedMember};
 pub use self::lag::{GroupLag, PartitionLag, group_lag};
 use self::member_table::MemberTable;
 pub use self::members::{LeaveReason, Member, MemberKey, is_poll_timeout, session_timeout};

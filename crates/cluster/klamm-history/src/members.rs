@@ -9,9 +9,7 @@ use klamm_sim_client::rules::POLL_TIMEOUT_REASON;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Request, StrBytes};
 
-use crate::{
-    Close, Connection, FailedJoins, History, Identity, Moment, Outcome, Sequence, copy, is_coordinator_error,
-};
+use crate::{Close, Connection, History, Identity, Moment, Outcome, Sequence, copy, is_coordinator_error};
 
 /// The default of `group.consumer.session.timeout.ms`, which the members of KIP-848 do not send.
 const CONSUMER_SESSION_TIMEOUT: Duration = Duration::from_secs(45);
@@ -154,8 +152,6 @@ pub struct Member {
     pub topics: SortedSet<StrBytes>,
     /// The latest successful response to a request to join.
     pub admitted: Option<Moment>,
-    /// The failed requests to join since the last one that succeeded.
-    pub failed_joins: Option<FailedJoins>,
     /// Each assignment, with the time at which the member received it.
     pub assignments: Vec<(Moment, Vec<TopicPartition>)>,
     /// The latest request that extends the session, with its connection and its outcome.
@@ -189,7 +185,6 @@ impl Member {
             partitions: SortedMap::new(),
             topics: SortedSet::new(),
             admitted: None,
-            failed_joins: None,
             assignments: Vec::new(),
             last_heartbeat: now,
             heartbeat_connection: number,
@@ -205,7 +200,6 @@ impl Member {
             left: None,
             leave_reason: None,
             admitted: None,
-            failed_joins: None,
             assignments: Vec::new(),
             last_heartbeat: joined,
             heartbeat_connection: self.last_connection,

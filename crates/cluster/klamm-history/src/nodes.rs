@@ -39,7 +39,4 @@ pub trait Cluster: Nodes {
 
     /// Returns a partition's status according to [`Nodes::last_known_metadata`].
     fn last_known_partition(&self, at: &TopicPartition) -> Option<PartitionStatus>;
-
-    /// Returns a group's partition of `__consumer_offsets` if its ISR is too small for writes.
-    fn offsets_partition_below_min_isr(&self, group: &StrBytes) -> Option<TopicPartition>;
 }

@@ -123,7 +123,7 @@ impl History {
                 retain_returned(&mut sent.rejections, response);
             }
             self.end_commits(cluster, sent, event.intact_response());
-            self.end_member_request(cluster, sent, event.intact_response());
+            self.end_member_request(sent, event.intact_response());
         }
         changes
     }

@@ -2,17 +2,16 @@
 
 use std::fmt;
 
+use klamm_common::trace::phrases::List;
 use klamm_sorted::DynSort as _;
 
+use crate::account::finding_lines;
 use crate::faults::FiredFault;
 use crate::finding::{Finding, FindingKind, Guarantee, Severity};
-use crate::text::count;
+use crate::text::{abridge, count};
 
-/// The maximum number of findings in a summary.
-const SUMMARY_FINDINGS: usize = 3;
-/// The maximum number of faults in a summary.
+/// The maximum number of lines about faults in a summary.
 const SUMMARY_FAULTS: usize = 3;
-const SEE_FINDINGS: &str = "see findings()";
 
 /// The findings of a run, and the faults that fired in it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,10 +27,11 @@ pub struct Analysis {
     /// The reason why findings may be missing, if there is one.
     pub incomplete: Option<String>,
     /// The possible causes of a failed test, with the most likely first. These are the findings,
-    /// and further notes that healthy runs can have too.
+    /// the rejected requests, and guesses that healthy runs can have too.
     #[cfg_attr(feature = "json", serde(default))]
     pub diagnoses: Vec<Finding>,
-    /// A line each about the clients, the topics and the groups, if no diagnosis is a likely cause.
+    /// A line each about the topics, the groups and the clients, and the explanations of the clients
+    /// that are stuck.
     #[cfg_attr(feature = "json", serde(default))]
     pub facts: Vec<String>,
 }
@@ -51,60 +51,59 @@ impl Analysis {
     /// a note that are not `allowed`.
     pub fn violations(&self, allowed: &[FindingKind]) -> Option<String> {
         let unexpected = self.at_least(Severity::Warning).filter(|finding| !allowed.contains(&finding.kind));
-        let unexpected = Vec::from_iter(unexpected.cloned());
-        (!unexpected.is_empty() || self.incomplete.is_some())
-            .then(|| self.summarize(&unexpected, &[], SEE_FINDINGS))
+        let unexpected = Vec::from_iter(unexpected);
+        (!unexpected.is_empty() || self.incomplete.is_some()).then(|| self.summarize(&unexpected))
     }
 
     /// Returns about ten lines for a failure message: the first finding in full, the headlines of
     /// the next ones, and the faults. Notes about configuration are omitted. The result is empty if
     /// there is nothing to report.
     pub fn summary(&self) -> String {
-        self.summarize(&self.findings, &[], SEE_FINDINGS)
+        self.summarize(&Vec::from_iter(
+            self.findings.iter().filter(|finding| !finding.kind.is_configuration()),
+        ))
     }
 
-    /// Like [`Analysis::summary`], with the diagnoses and the facts. A failed test prints this.
-    ///
-    /// Without a likely cause, the facts come first. What healthy runs have too is then stated as
-    /// one more fact, without a cause or a fix.
-    pub fn explanation(&self) -> String {
-        self.summarize(&self.diagnoses, &self.facts, "see the HTML report")
-    }
-
-    fn summarize(&self, findings: &[Finding], facts: &[String], more: &str) -> String {
-        let mut findings: Vec<_> =
-            findings.iter().filter(|finding| !finding.kind.is_configuration()).collect();
-        let mut lines = facts.to_vec();
-        if !facts.is_empty() {
-            let mut weak: Vec<_> = findings.extract_if(.., |finding| finding.is_weak).collect();
-            weak.dedup_by_key(|finding| finding.kind);
-            lines.extend(
-                weak.iter().take(SUMMARY_FINDINGS).map(|finding| format!("also: {}", finding.message)),
-            );
-        }
-        for (index, finding) in findings.iter().take(SUMMARY_FINDINGS).enumerate() {
-            lines.push(if index == 0 { finding.to_string() } else { finding.headline() });
-        }
-        if findings.len() > SUMMARY_FINDINGS {
-            lines.push(format!("and {} more; {more}", findings.len() - SUMMARY_FINDINGS));
-        }
+    fn summarize(&self, findings: &[&Finding]) -> String {
+        let mut lines = finding_lines(findings, "see findings()");
         lines.extend(self.incomplete_line());
-        // The fault that caused the first finding is listed even if many others fired before it.
-        let cause = findings.first().and_then(|finding| finding.fault.as_ref());
-        let mut faults: Vec<_> = self.faults.iter().collect();
-        faults.dyn_sort_by_key(|fault| Some(*fault) != cause);
-        faults.truncate(SUMMARY_FAULTS);
-        faults.dyn_sort_by_key(|fault| fault.event);
-        lines.extend(faults.iter().map(ToString::to_string));
-        if self.faults.len() > SUMMARY_FAULTS {
-            lines.push(format!("and {}", count(self.faults.len() - SUMMARY_FAULTS, "more fault")));
-        }
+        lines.extend(self.fault_lines(findings.first().copied()));
         lines.join("\n")
     }
 
-    fn incomplete_line(&self) -> Option<String> {
+    /// Returns a line for each call that has injected a fault. It has the cause of `finding` even if
+    /// many others fired before it.
+    pub(crate) fn fault_lines(&self, finding: Option<&Finding>) -> Vec<String> {
+        // One call can stop several nodes, immediately or one after the other.
+        let is_same_call = |earlier: &FiredFault, later: &FiredFault| {
+            let is_stop = |fault: &FiredFault| fault.id.is_none() || fault.completes_stop;
+            is_stop(later) && (is_stop(earlier) || earlier.at_ms == later.at_ms)
+        };
+        let cause = finding.and_then(|finding| finding.fault.as_ref());
+        let mut calls = Vec::from_iter(self.faults.chunk_by(is_same_call));
+        let omitted = calls.len().saturating_sub(SUMMARY_FAULTS);
+        calls.dyn_sort_by_key(|faults| cause.is_none_or(|cause| !faults.contains(cause)));
+        calls.truncate(SUMMARY_FAULTS);
+        calls.dyn_sort_by_key(|faults| faults[0].event);
+        let mut lines = Vec::from_iter(calls.into_iter().map(describe_call));
+        lines.extend((omitted > 0).then(|| format!("and {}", count(omitted, "more fault"))));
+        lines
+    }
+
+    pub(crate) fn incomplete_line(&self) -> Option<String> {
         self.incomplete.as_ref().map(|reason| format!("the findings are incomplete: {reason}"))
     }
+}
+
+/// Formats a fault, and the stops of nodes that follow it. An injected fault describes its own stops.
+fn describe_call(faults: &[FiredFault]) -> String {
+    let first = &faults[0];
+    let stops = faults[1..]
+        .iter()
+        .filter(|stop| stop.id.is_none() && (first.id.is_none() || stop.at_ms > first.at_ms));
+    let mut clauses = vec![first.to_string()];
+    clauses.extend(stops.map(|stop| stop.description.clone()));
+    List(&abridge(clauses)).to_string()
 }
 
 /// Formats all findings and faults.

@@ -5,6 +5,7 @@ use klamm_history::Instant;
 use klamm_world::{Input, World};
 
 use crate::analysis::Analysis;
+use crate::finding::Finding;
 use crate::observer::Observer;
 
 /// The incremental form of [`analyze_since`](crate::analyze_since), for a caller that replays the
@@ -37,8 +38,14 @@ impl Analyzer {
         self.observer.observe(world, input, instant);
     }
 
-    /// Returns the analysis. `incomplete` is the reason that some instants were not observed.
-    pub fn finish(self, incomplete: Option<String>) -> Analysis {
-        self.observer.analysis(incomplete)
+    /// Returns the analysis. `world` is the final state, and `incomplete` the reason that some
+    /// instants were not observed.
+    pub fn finish(self, world: &World, incomplete: Option<String>) -> Analysis {
+        self.observer.analysis(world, incomplete)
+    }
+
+    /// Returns only the findings, without the explanations that need the world.
+    pub fn into_findings(self) -> Vec<Finding> {
+        self.observer.new_findings(&self.observer.case())
     }
 }

@@ -32,6 +32,9 @@ pub struct FiredFault {
     pub event: u64,
     #[cfg_attr(feature = "serialize", serde(skip))]
     stop: Option<NodeStop>,
+    /// Whether it only ends the session of a node that has stopped, as a failover does.
+    #[cfg_attr(feature = "serialize", serde(skip))]
+    pub(crate) completes_stop: bool,
 }
 
 /// A crash, power loss or shutdown of a node.
@@ -43,7 +46,15 @@ struct NodeStop {
 
 impl FiredFault {
     fn new(id: Option<u32>, stop: Option<NodeStop>, description: &str) -> Self {
-        Self { id, description: printable(description), fired: 0, at_ms: 0, event: 0, stop }
+        Self {
+            id,
+            description: printable(description),
+            fired: 0,
+            at_ms: 0,
+            event: 0,
+            stop,
+            completes_stop: false,
+        }
     }
 
     /// Returns `true` if both faults stopped a node of the same role in the same way. This is for
@@ -55,14 +66,6 @@ impl FiredFault {
     /// Returns a short reference to the fault.
     pub(crate) fn label(&self) -> String {
         self.id.map_or_else(|| self.description.clone(), |id| format!("fault {}", FaultId(id)))
-    }
-
-    /// Returns a phrase for the fault that can follow "after".
-    pub(crate) fn occasion(&self) -> String {
-        match self.id {
-            Some(_) => format!("{} ({})", self.label(), self.description),
-            None => self.label(),
-        }
     }
 }
 
@@ -137,8 +140,11 @@ impl Faults {
     fn injected(&mut self, world: &World, id: u32) -> FaultRef {
         let fault = FaultRef::Injected(id);
         self.all.entry(fault).or_insert_with(|| {
-            let description = world.fault(FaultId(id)).map(|info| info.fault.to_string());
-            FiredFault::new(Some(id), None, &description.unwrap_or_default())
+            let definition = world.fault(FaultId(id)).map(|status| status.fault);
+            let completes_stop =
+                matches!(definition, Some(Fault::Node { node, fault: NodeFault::ExpireSession }) if !world.is_up(node));
+            let description = definition.map(|fault| fault.to_string()).unwrap_or_default();
+            FiredFault { completes_stop, ..FiredFault::new(Some(id), None, &description) }
         });
         fault
     }

@@ -8,6 +8,7 @@ pub use klamm_types::findings::{FindingKind, Guarantee, Severity, UnknownName};
 use klamm_wire::ErrorCode;
 
 use crate::cause::Cause;
+use crate::diagnoses::Rank;
 use crate::faults::FiredFault;
 use crate::fix::Fix;
 use crate::logs::{Entry, hash_of};
@@ -63,9 +64,12 @@ pub struct Finding {
     pub fix: String,
     #[cfg_attr(feature = "serialize", serde(skip))]
     pub(crate) failed_send: Option<FailedSend>,
-    /// Whether most runs with this evidence are healthy.
+    /// How well it explains a failure. Only a diagnosis has been ranked.
     #[cfg_attr(feature = "serialize", serde(skip))]
-    pub(crate) is_weak: bool,
+    pub(crate) rank: Rank,
+    /// Whether its cause is the explanation of its client, which the facts have too.
+    #[cfg_attr(feature = "serialize", serde(skip))]
+    pub(crate) is_explained: bool,
     /// The hashes of the affected records' values.
     #[cfg_attr(feature = "serialize", serde(skip))]
     pub(crate) values: Vec<Option<u64>>,
@@ -109,7 +113,8 @@ impl Finding {
             fault: None,
             fix: fix.map(Fix::text).unwrap_or_default().to_owned(),
             failed_send: None,
-            is_weak: false,
+            rank: Rank::default(),
+            is_explained: false,
             values: Vec::new(),
         }
     }
@@ -162,10 +167,31 @@ impl Finding {
         self.failed_send
     }
 
-    /// Returns `true` for a diagnosis whose evidence most healthy runs have too. This is for
+    /// Returns `true` for a diagnosis that most healthy runs have too. This is for
     /// explorations and reports, and is not serialized.
-    pub const fn is_weak(&self) -> bool {
-        self.is_weak
+    pub fn is_weak(&self) -> bool {
+        self.rank >= Rank::Weak && !self.is_proven()
+    }
+
+    /// Returns `true` if a node has rejected a connection or a request.
+    pub(crate) const fn is_rejection(&self) -> bool {
+        use FindingKind::{AuthenticationFailed, HandshakeFailed, RequestRejected};
+        matches!(self.kind, AuthenticationFailed | HandshakeFailed | RequestRejected)
+    }
+
+    /// Returns `true` for something that a healthy run does not have.
+    pub(crate) fn is_proven(&self) -> bool {
+        self.severity > Severity::Note || self.is_rejection()
+    }
+
+    /// Returns `true` if the records were never written, and this was their last error.
+    pub(crate) fn unwritten_because(&self, error: ErrorCode) -> bool {
+        let Some(Cause::SendFailed { attempt } | Cause::SendFailedAfterCommit { attempt, .. }) =
+            &self.cause_detail
+        else {
+            return false;
+        };
+        attempt.error.as_deref() == Some(error.name())
     }
 
     /// Returns how many of the affected records have one of these values. A deserialized finding
@@ -179,23 +205,31 @@ impl Finding {
     pub(crate) fn headline(&self) -> String {
         format!("{}[{}]: {}", self.severity, self.kind, self.message)
     }
+
+    /// Returns the indented lines for the record, the cause and the fix, each after a line break.
+    pub(crate) fn details(&self) -> String {
+        let mut lines = String::new();
+        if let Some(record) = &self.record {
+            lines += &format!("\n  record: {record}");
+        }
+        if let Some(cause) = &self.cause {
+            lines += &format!("\n  cause: {cause}");
+            let is_fault_named = self.is_explained
+                || matches!(self.kind, FindingKind::ConsumerStopped | FindingKind::ProducerStopped);
+            if let Some(fault) = self.fault.as_ref().filter(|_| !is_fault_named) {
+                lines += &format!(" ({})", fault.label());
+            }
+        }
+        if !self.fix.is_empty() {
+            lines += &format!("\n  fix: {}", self.fix);
+        }
+        lines
+    }
 }
 
 /// Formats the finding as a headline and indented lines for the record, the cause and the fix.
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.headline())?;
-        if let Some(record) = &self.record {
-            write!(f, "\n  record: {record}")?;
-        }
-        if let Some(cause) = &self.cause {
-            write!(f, "\n  cause: {cause}")?;
-            let message_names_fault =
-                matches!(self.kind, FindingKind::ConsumerStopped | FindingKind::ProducerStopped);
-            if let Some(fault) = self.fault.as_ref().filter(|_| !message_names_fault) {
-                write!(f, " ({})", fault.label())?;
-            }
-        }
-        if self.fix.is_empty() { Ok(()) } else { write!(f, "\n  fix: {}", self.fix) }
+        write!(f, "{}{}", self.headline(), self.details())
     }
 }

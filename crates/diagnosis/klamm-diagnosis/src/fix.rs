@@ -27,29 +27,12 @@ macro_rules! fixes {
 }
 
 fixes! {
-    // Connections
-    BootstrapServers "make sure that the application starts, and gets this cluster's bootstrap servers before it creates its clients",
-    AdvertisedAddress "advertise an address that the client can reach, with --advertise or advertised.listeners",
-    SecurityProtocol "use the security.protocol and the TLS settings that the listener requires",
-    Credentials "use a SASL mechanism and credentials that the listener accepts",
-    ClientVersion "configure the client for a Kafka version that the cluster supports",
-    Acl "add an ACL that allows it",
-
     // Topics
-    CreateTopic "create the topic before the client uses it",
-    CorrectOrCreateTopic "correct the topic's name, or create the topic before the client uses it",
     CreateBeforeConsumer "create the topic and its partitions before the consumer starts",
-    CorrectNameOrStartApplication "correct the topic's name, or start the application that links the topics",
     ExistingPartition "use a partition that exists",
-    ReplicationFactor "use at most as many replicas as there are brokers",
-    OffsetsReplicationFactor "set offsets.topic.replication.factor to at most the number of brokers",
-    TransactionsReplicationFactor "set transaction.state.log.replication.factor to at most the number of brokers",
-    OffsetsSegmentBytes "set offsets.topic.segment.bytes to at least 1048576",
-    TransactionsSegmentBytes "set transaction.state.log.segment.bytes to at least 1048576",
     Replicate "give the topic 3 replicas",
     CleanElections "set unclean.leader.election.enable=false",
     Retention "increase the topic's retention",
-    OwnTopics "give each test its own topics",
 
     // Producers
     AcksAll "set acks=all and enable.idempotence=true",
@@ -62,11 +45,7 @@ fixes! {
     CheckSends "wait for the result of every send, and send a failed record again",
     HandleRejection "wait for the result of every send, and handle a record that the broker rejects",
     ResendInOrder "send a failed record again before you send later ones",
-    FlushOrExistingPartition "flush the producer before it exits, or use a partition that exists",
-    RecordSize "send smaller records, or increase the topic's max.message.bytes",
     CurrentTimestamps "set each record's timestamp to the current time in milliseconds",
-    SamePartitioner "use the same partitioner in every producer",
-    SameKey "give the records whose order matters the same key",
     RegistrySerializer "write the values with the serializer for the topic's schema",
     ReplaceProducer "close the producer, and create a new one",
 
@@ -91,9 +70,7 @@ fixes! {
     // Consumers
     Earliest "set auto.offset.reset=earliest",
     EarliestKafkaJs "subscribe with fromBeginning: true",
-    PollInLoop "poll in a loop until all records have arrived",
     KeepPolling "continue to poll after an error",
-    ResumeOrKeepPolling "resume the partition, or continue to poll after an error",
     SkipFailingRecord "skip a record that keeps failing",
     CodecOrSkipFailingRecord "install the consumer's library for this codec, or skip a record that keeps failing",
     FetchMinBytes "reduce fetch.min.bytes",
@@ -101,8 +78,6 @@ fixes! {
     // Groups
     InitialRebalanceDelay "wait longer for the records, or set group.initial.rebalance.delay.ms=0",
     CloseConsumer "close every consumer that you no longer poll",
-    OwnGroup "give each consumer that must see every record its own group.id",
-    OwnInstanceId "give each consumer that runs at the same time its own group.instance.id",
     GroupPerSubscription "give consumers of different topics their own group.id",
     GroupPerTest "give each test its own group",
     PollInterval "take less time between polls, or increase max.poll.interval.ms",

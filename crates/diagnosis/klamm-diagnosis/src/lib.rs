@@ -8,11 +8,13 @@
 //! - `observer.rs` runs the replay, and passes what it observes to the modules below.
 //! - `faults.rs` and `logs.rs` model the cluster. A complete history has the clients.
 //! - `producers/`, `consumers/` and `transactions.rs` derive the findings.
-//! - `diagnoses/` adds the possible causes of a failed test, and ranks them with the findings.
+//! - `diagnoses/` adds the rejected requests, the facts and the guesses, and `account.rs` selects
+//!   what a failed test prints.
 //! - `cause/` has the causes of the findings, and their sentences.
 //! - `experiment/` tries on copies of a cluster what would end a block.
 //! - `fix.rs` has all advice.
 
+mod account;
 #[cfg(feature = "activity")]
 pub mod activity;
 mod analysis;
@@ -91,5 +93,5 @@ fn replay_with(recording: impl Read, observer: &mut Observer) -> Result<Analysis
             Err(error) => return Err(error),
         }
     };
-    Ok(observer.analysis(incomplete))
+    Ok(observer.analysis(replay.world(), incomplete))
 }

@@ -102,13 +102,6 @@ impl Library {
     }
 }
 
-/// Returns `true` for the default `client.id` of a library with a setting that fixes the Kafka
-/// version: `api_version` in kafka-python, `Version` in sarama, `MaxVersions` in franz-go, and
-/// `broker.version.fallback` in librdkafka.
-pub(crate) fn has_version_setting(client: &str) -> bool {
-    ["kafka-python", "sarama", "kgo", "rdkafka"].iter().any(|prefix| client.starts_with(prefix))
-}
-
 /// Returns `true` for a client of Kafka Streams, whose sends and commits the application does not
 /// control.
 pub(crate) fn is_managed_by_streams(client: &str) -> bool {

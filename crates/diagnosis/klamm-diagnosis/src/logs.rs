@@ -125,6 +125,8 @@ pub(crate) struct Entry {
     pub(crate) readable: Option<Moment>,
     /// Whether the record's transaction was aborted.
     pub(crate) aborted: bool,
+    /// The time of its transaction's marker.
+    pub(crate) decided: Option<Moment>,
     /// A loss has the election of the leader that does not have the record.
     pub(crate) fate: Fate<Election>,
 }
@@ -402,6 +404,7 @@ impl Logs {
                 appended: at,
                 readable: None,
                 aborted: false,
+                decided: None,
                 fate: Fate::of_append(broker != log.election.leader, log.election),
             });
             log.entries.insert((offset, leader_epoch), id);
@@ -447,10 +450,17 @@ impl Logs {
     }
 
     /// Applies a transaction marker to the producer's records.
-    pub(crate) fn on_marker(&mut self, partition: &TopicPartition, producer_id: i64, committed: bool) {
+    pub(crate) fn on_marker(
+        &mut self,
+        partition: &TopicPartition,
+        producer_id: i64,
+        committed: bool,
+        at: Moment,
+    ) {
         let Some(log) = self.find(partition) else { return };
         for id in self.logs[log.0].undecided.remove(&producer_id).unwrap_or_default() {
             self.entries[id.0].aborted = !committed;
+            self.entries[id.0].decided = Some(at);
         }
     }
 }

@@ -7,13 +7,14 @@ use std::time::Duration;
 use klamm_common::{ConnectionId, EventId, TopicPartition, TraceEvent, TraceKind, TransactionEvent};
 use klamm_history::{ClientEvent, Event, FaultRef, History, Host, Instant, Moment, Retention};
 use klamm_sorted::{DynSort as _, SortedMap};
+use klamm_wire::request_topics::TopicRef;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use klamm_world::recording::{RecordingError, Replay};
 use klamm_world::{Command, Fault, FaultId, Input, World, WorldSettings};
 
 use crate::analysis::Analysis;
 use crate::consumers::Consumers;
-use crate::diagnoses::{Case, Evidence};
+use crate::diagnoses::{Case, Clients, Rejections, Shares};
 use crate::faults::{Faults, FiredFault};
 use crate::finding::Finding;
 use crate::library::Library;
@@ -90,6 +91,14 @@ pub(crate) fn partition_of(world: &World, name: &StrBytes, id: Uuid, index: i32)
     TopicPartition::new(name, index)
 }
 
+/// Returns the name of a topic, which is empty if the cluster no longer has its id.
+pub(crate) fn topic_name(world: &World, topic: TopicRef<'_>) -> StrBytes {
+    match topic {
+        TopicRef::Name(name) => name.clone(),
+        TopicRef::Id(id) => partition_of(world, &StrBytes::default(), id, 0).topic,
+    }
+}
+
 /// Returns the error for an error code, or `None` for success.
 pub(crate) fn error_of(code: i16) -> Option<ErrorCode> {
     (code != 0).then(|| ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError))
@@ -102,7 +111,9 @@ pub(crate) struct Observer {
     pub(crate) producers: Producers,
     pub(crate) consumers: Consumers,
     transactions: Transactions,
-    evidence: Evidence,
+    clients: Clients,
+    rejections: Rejections,
+    shares: Shares,
     since: u64,
     /// The findings and faults at `since`.
     earlier: Option<(Vec<Finding>, Vec<FiredFault>)>,
@@ -131,12 +142,10 @@ impl Observer {
             self.model.read_settings(world.settings());
         }
         self.model.schemas.update(world);
-        self.evidence.on_instant(&self.model, world);
+        self.clients.on_instant(&self.model, world);
         if let Some(input) = input {
             self.model.history.advance(world.now());
-            if matches!(input, Input::Command(Command::AddClient(_))) {
-                self.evidence.on_simulated_client();
-            }
+            self.clients.has_simulated |= matches!(input, Input::Command(Command::AddClient(_)));
         }
         let mut fired = None;
         for event in instant.events() {
@@ -170,14 +179,15 @@ impl Observer {
             self.producers.on_request(world, sent);
             self.consumers.on_request(&self.model, world, sent);
             self.transactions.on_request(sent);
-            self.evidence.on_request(&self.model, world, sent);
+            self.clients.on_request(&self.model, world, sent);
         }
         let response = event.intact_response();
         for (sent, _) in &changes.ended {
             self.producers.on_outcome(&self.model, world, sent, response);
             self.consumers.on_outcome(&self.model, world, sent, response);
             self.transactions.on_outcome(&self.model, sent, response);
-            self.evidence.on_outcome(&self.model, world, sent, response);
+            self.rejections.on_outcome(&self.model, world, sent, response);
+            self.clients.on_response(sent, response);
         }
     }
 
@@ -188,7 +198,6 @@ impl Observer {
     /// Observes a trace event. `fault` is the nearest fault in its causal chain.
     fn on_event(&mut self, world: &World, event: &TraceEvent, fault: Option<FaultRef>) {
         let removed = self.model.history.follow_trace(event, fault);
-        self.evidence.on_event(&self.model, event);
         let (now, model) = (self.model.now(), &mut self.model);
         match (&event.kind, event.node, fault) {
             (TraceKind::FaultFired { fault: id, .. }, _, Some(fault)) => {
@@ -239,42 +248,55 @@ impl Observer {
                 }),
                 ..,
             ) => {
-                model.logs.on_marker(partition, *producer_id, *committed);
+                model.logs.on_marker(partition, *producer_id, *committed, now);
                 self.consumers.on_marker(world, partition, *producer_id, *committed);
             }
             (TraceKind::Transaction(event), ..) => self.transactions.on_event(model, event, fault),
+            (TraceKind::Share(event), ..) => self.shares.on_event(model, event),
             (TraceKind::Group(event), ..) => self.consumers.on_event(model, world, event, removed, fault),
             _ => {}
         }
     }
 
-    fn case(&self) -> Case<'_> {
-        self.evidence.examine(&self.model, &self.producers, &self.consumers)
+    pub(crate) fn case(&self) -> Case<'_> {
+        let Self { model, producers, consumers, clients, rejections, shares, .. } = self;
+        Case { model, producers, consumers, reads: consumers.reads(model), clients, rejections, shares }
     }
 
     fn findings(&self, case: &Case<'_>) -> Vec<Finding> {
-        let mut findings = self.producers.findings(&self.model, case.reads());
+        let mut findings = self.producers.findings(&self.model, &case.reads);
         findings.extend(self.consumers.findings(&self.model));
         findings.extend(self.transactions.findings(&self.model));
         findings.extend(case.unfetched_partitions());
         findings
     }
 
-    /// Returns the analysis of the run so far.
-    pub(crate) fn analysis(&self, incomplete: Option<String>) -> Analysis {
-        let case = self.case();
-        let (mut findings, mut faults) = (self.findings(&case), self.model.faults.fired());
-        if let Some((earlier_findings, earlier_faults)) = &self.earlier {
-            findings.retain(|finding| finding.event > self.since || !earlier_findings.contains(finding));
-            faults.retain(|fault| fault.event > self.since || !earlier_faults.contains(fault));
+    /// Returns the findings that the earlier tests did not have, in their order.
+    pub(crate) fn new_findings(&self, case: &Case<'_>) -> Vec<Finding> {
+        let mut findings = self.findings(case);
+        if let Some((earlier, _)) = &self.earlier {
+            findings.retain(|finding| finding.event > self.since || !earlier.contains(finding));
         }
         findings.dyn_sort_by_key(|it| {
             (Reverse(it.severity), it.kind.is_configuration(), it.restates_fault(), it.at_ms, it.event)
         });
+        findings
+    }
+
+    /// Returns the analysis of the run so far, whose current state is `world`.
+    pub(crate) fn analysis(&self, world: &World, incomplete: Option<String>) -> Analysis {
+        let case = self.case();
+        let (mut findings, mut faults) = (self.new_findings(&case), self.model.faults.fired());
+        if let Some((_, earlier)) = &self.earlier {
+            faults.retain(|fault| fault.event > self.since || !earlier.contains(fault));
+        }
         let incomplete = incomplete.or_else(|| self.producers.incomplete());
         // What a diagnosis misses may be in the part that was not observed.
-        let (diagnoses, facts) =
-            if incomplete.is_none() { case.explain(&findings) } else { (findings.clone(), Vec::new()) };
+        let (diagnoses, facts) = if incomplete.is_none() {
+            case.explain(world, &mut findings)
+        } else {
+            (findings.clone(), Vec::new())
+        };
         Analysis { findings, faults, incomplete, diagnoses, facts }
     }
 }

@@ -12,6 +12,8 @@ const MAX_CHARS: usize = 80;
 const MAX_BYTES: usize = 16;
 /// The maximum number of offset ranges in a message.
 const MAX_RANGES: usize = 4;
+/// The maximum number of items in a list.
+const MAX_ITEMS: usize = 5;
 
 /// The part of a record that a finding shows. Every record has one and few are ever shown, so it
 /// is formatted only on demand.
@@ -76,6 +78,15 @@ pub(crate) fn line(key: Option<String>, value: Option<String>) -> String {
 /// Formats the start of a key or value as text, or as hexadecimal digits if it is binary.
 pub(crate) fn field(bytes: &[u8]) -> String {
     FieldExcerpt::new(bytes).format()
+}
+
+/// Replaces the last of many items with their number.
+pub(crate) fn abridge(mut items: Vec<String>) -> Vec<String> {
+    if items.len() > MAX_ITEMS + 1 {
+        let more = format!("{} more", items.len() - MAX_ITEMS);
+        items.splice(MAX_ITEMS.., [more]);
+    }
+    items
 }
 
 /// Formats the offsets of sorted records, such as `offset 1` or `offsets 1, 2 and 5-9`.

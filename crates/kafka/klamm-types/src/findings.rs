@@ -132,8 +132,6 @@ named_enum! {
         TopicCreatedLate "topic-created-late",
         /// A group assigned a partition with records to no member.
         NoAssignment "no-assignment",
-        /// Members of one group divided a topic between them.
-        GroupShared "group-shared",
         /// A consumer left its group, but kept running.
         PollIntervalExceeded "poll-interval-exceeded",
         /// A `read_committed` consumer waited for an open transaction.
@@ -154,19 +152,13 @@ named_enum! {
         TopicNotRead "topic-not-read",
         /// A consumer waited for a topic that nothing was written to.
         TopicEmpty "topic-empty",
-        /// A consumer read a topic from several partitions.
-        OrderAcrossPartitions "order-across-partitions",
-        /// A client opened a connection for nearly every Produce request.
-        ConnectionPerRecord "connection-per-record",
-        /// A client repeated a rejected request without a pause.
-        NoBackoff "no-backoff",
         /// A group committed records whose output was never acknowledged.
         CommittedBeforeAck "committed-before-ack",
         /// A group committed the offset of its last record instead of the next one.
         CommitTooLow "commit-too-low",
         /// A consumer stopped fetching after a fault.
         ConsumerStopped "consumer-stopped",
-        /// A producer stopped sending after a fault.
+        /// A producer stopped sending after a fault, with an open transaction.
         ProducerStopped "producer-stopped",
         /// The members of a group subscribe to different topics, and one was assigned to none.
         SubscriptionsDiffer "subscriptions-differ",
@@ -174,7 +166,7 @@ named_enum! {
         KeySplit "key-split",
         /// A client used a partition that its topic does not have.
         PartitionMissing "partition-missing",
-        /// A share group released records, or their locks expired.
+        /// The locks of a share group expired.
         RecordsReleased "records-released",
         /// A share group archived records that it had not accepted.
         RecordsArchived "records-archived",

@@ -35,7 +35,8 @@ fn request_without_a_trace_event_belongs_to_the_test_that_sent_it() {
     cluster.clock().pause();
     let request = klamm_wire::messages::MetadataRequest::default().into();
     Client::connect(&cluster.bootstrap_servers()).call(ApiKey::Metadata, 9, &request);
-    assert!(cluster.findings().unwrap().explanation().contains("clients: "));
+    let explanation = cluster.findings().unwrap().explanation();
+    assert!(explanation.contains("clients: ") && !explanation.contains("sent a request"), "{explanation}");
     cluster.clear_findings();
     let explanation = cluster.findings().unwrap().explanation();
     assert!(explanation.contains("no client has sent a request"), "{explanation}");

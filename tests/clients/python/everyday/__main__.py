@@ -1,4 +1,4 @@
-"""Everyday reasons why a Kafka test fails, each with the fix that klamm prints for it.
+"""Everyday reasons why a Kafka test fails, each with its fix.
 
     python everyday --list                              list the cases, one JSON object per line
     python everyday --check NAME                        run a case and its fix under $KLAMM

@@ -1,4 +1,4 @@
-"""Checks that klamm explains a case, and that the fix which it prints makes the case pass."""
+"""Checks that klamm explains a case, and that the case's fix makes the case pass."""
 
 import json
 import os
@@ -7,10 +7,11 @@ import subprocess
 import sys
 import tempfile
 
-from support import CASES, PROGRAM
+from support import CASES, PROGRAM, Unproven
 
-CAUSE = re.compile(r"klamm: (note|warning|error)\[")
-FACT = re.compile(r"klamm: (clients|topics|groups|also): ")
+CAUSE = re.compile(r"klamm: (note|warning|error|guess)\[")
+FACT = re.compile(r"klamm: (topics|groups|clients): ")
+MAX_LINES = 15
 
 
 def run(name, options, *arguments):
@@ -49,18 +50,23 @@ def run(name, options, *arguments):
 
 
 def problems_of_explanation(case, lines, analysis):
+    text = "\n".join(lines)
+    if len(lines) > MAX_LINES or not any(FACT.match(line) for line in lines):
+        yield f"expected at most {MAX_LINES} lines, with what the test did"
+    if text.count("klamm: guess[") > 1:
+        yield "expected at most one guess"
     if case.kind is None:
-        if not lines or any(CAUSE.match(line) for line in lines):
+        if any(CAUSE.match(line) for line in lines):
             yield "expected only facts"
     else:
-        first = next(iter(analysis["diagnoses"]), {"kind": None, "fix": ""})
+        first = next(iter(analysis["diagnoses"]), {"kind": None})
         if first["kind"] != case.kind:
             yield f"expected {case.kind} first, got {first['kind']}"
-        if (case.fix or "") not in first["fix"].split(", or "):
-            yield f"expected the fix {case.fix!r}, got {first['fix']!r}"
-        if bool(lines and FACT.match(lines[0])) != case.has_facts_first:
-            yield f"expected {'the facts' if case.has_facts_first else 'the cause'} first"
-    text = "\n".join(lines)
+    fixes = [line.removeprefix("klamm:   fix: ") for line in lines if " fix: " in line]
+    alternatives = [alternative for fix in fixes for alternative in fix.split(", or ")]
+    is_proven = case.fix is not None and not isinstance(case.fix, Unproven)
+    if (case.fix in alternatives) != is_proven:
+        yield f"expected {'' if is_proven else 'not '}the fix {case.fix!r}, got {fixes}"
     yield from (f"expected {keyword!r}" for keyword in case.keywords if keyword not in text)
 
 

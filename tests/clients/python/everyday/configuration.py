@@ -22,6 +22,7 @@ from support import (
     DEADLINE,
     WAIT,
     TestFailed,
+    Unproven,
     admin,
     await_assignment,
     case,
@@ -35,6 +36,8 @@ from support import (
     receive_and_close,
     send,
     settings,
+    steps,
+    stored,
     try_send,
     wait,
 )
@@ -52,10 +55,9 @@ def latest_offset_race(fixed):
 
 @case(
     "--topic orders:1 --topic orders-b:1",
-    "leftover-records",
-    ["group first-test had already read"],
-    "give each test its own topics",
-    has_facts_first=True,
+    None,
+    ["first-test fetched 1 of the 2 records", "second-test fetched 2 of the 2 records"],
+    Unproven("give each test its own topics"),
 )
 def leftover_records(fixed):
     """The second test uses a new group on the same topic, and reads the first test's record."""
@@ -72,10 +74,9 @@ def leftover_records(fixed):
 
 @case(
     "--topic orders:2",
-    "group-shared",
-    ["shares group billing"],
-    "give each consumer that must see every record its own group.id",
-    has_facts_first=True,
+    None,
+    ["billing (members ", "service", "checker"],
+    Unproven("give each consumer that must see every record its own group.id"),
 )
 def shared_group(fixed):
     """The test's consumer has the application's group id, so each gets half of the records."""
@@ -155,8 +156,8 @@ def unclosed_member(fixed):
 @case(
     "--topic order-events:1",
     "topic-not-read",
-    ["order-events", "order_event", "misspelled"],
-    "correct the topic's name",
+    ["order_event (auto-created) got 1 record that no consumer fetched"],
+    Unproven("correct the topic's name"),
 )
 def wrong_topic_name(fixed):
     """The producer misspells the topic, which the broker creates automatically."""
@@ -185,7 +186,7 @@ def topic_created_late(fixed):
     "--topic order-req --topic order-res",
     "topic-not-read",
     ["application that links"],
-    "start the application that links the topics",
+    Unproven("start the application that links the topics"),
 )
 def application_not_started(fixed):
     """Nothing responds to the request, and the two topics happen to have similar names."""
@@ -217,7 +218,7 @@ def missing_partition(fixed):
     expect(receive_and_close(reader, 1, wait(fixed)), [b"tea"])
 
 
-@case("--topic orders:1", "topic-empty", ["1 partition"], "use a partition that exists")
+@case("--topic orders:1", "topic-empty", ["1 partition"], Unproven("use a partition that exists"))
 def send_to_missing_partition(fixed):
     """The client rejects the record without a request, and nothing checks the result."""
     writer = producer()
@@ -233,8 +234,7 @@ def send_to_missing_partition(fixed):
     "--topic orders:1",
     "no-client",
     [],
-    "make sure that the application starts, and gets this cluster's bootstrap servers "
-    "before it creates its clients",
+    Unproven("give the application this cluster's bootstrap servers"),
 )
 def other_bootstrap_address(fixed):
     """The application keeps an address of its own, and never contacts the test cluster."""
@@ -248,7 +248,7 @@ def other_bootstrap_address(fixed):
     "--topic orders:1",
     "handshake-failed",
     ["unsupported Produce version 2"],
-    "configure the client for a Kafka version that the cluster supports",
+    Unproven("configure the client for a Kafka version that the cluster supports"),
 )
 def old_protocol_version(fixed):
     """Kafka 4.0 has removed the request versions of Kafka 0.10."""
@@ -268,7 +268,9 @@ def old_protocol_version(fixed):
     "--brokers 1 --topic orders:1:1 --advertise 127.0.0.2",
     "address-unreachable",
     ["127.0.0.2"],
-    "advertise an address that the client can reach, with --advertise or advertised.listeners",
+    Unproven(
+        "advertise an address that the client can reach, with --advertise or advertised.listeners"
+    ),
     "--brokers 1 --topic orders:1:1",
 )
 def wrong_advertised_address(_fixed):
@@ -281,7 +283,7 @@ def wrong_advertised_address(_fixed):
     "--topic orders:1",
     "handshake-failed",
     ["TLS"],
-    "use the security.protocol and the TLS settings that the listener requires",
+    Unproven("use the security.protocol and the TLS settings that the listener requires"),
 )
 def tls_to_plaintext_port(fixed):
     """The client keeps the security protocol of production."""
@@ -292,7 +294,7 @@ def tls_to_plaintext_port(fixed):
     "--topic orders:1 --user app:app-secret",
     "authentication-failed",
     ["shop", "password"],
-    "use a SASL mechanism and credentials that the listener accepts",
+    Unproven("use a SASL mechanism and credentials that the listener accepts"),
 )
 def wrong_password(fixed):
     """The client has the password of another environment."""
@@ -315,8 +317,8 @@ def wrong_password(fixed):
 @case(
     "--topic orders:1 --config message.max.bytes=1000",
     "request-rejected",
-    ["MESSAGE_TOO_LARGE"],
-    "send smaller records",
+    ["MESSAGE_TOO_LARGE", "is 1000"],
+    Unproven("send smaller records"),
     is_quick=True,
 )
 def record_too_large(fixed):
@@ -327,8 +329,8 @@ def record_too_large(fixed):
 @case(
     "--topic orders:1:1:max.message.bytes=1000",
     "request-rejected",
-    ["MESSAGE_TOO_LARGE"],
-    "increase the topic's max.message.bytes",
+    ["MESSAGE_TOO_LARGE", "is 1000"],
+    Unproven("increase the topic's max.message.bytes"),
     "--topic orders:1:1:max.message.bytes=5000",
 )
 def topic_limit_too_low(_fixed):
@@ -339,8 +341,8 @@ def topic_limit_too_low(_fixed):
 @case(
     "--config auto.create.topics.enable=false",
     "request-rejected",
-    ["orders does not exist"],
-    "create the topic before the client uses it",
+    ["no topic orders"],
+    Unproven("create the topic before the client uses it"),
     "--topic orders",
 )
 def topic_not_created(_fixed):
@@ -352,7 +354,7 @@ def topic_not_created(_fixed):
     "--brokers 1",
     "request-rejected",
     ["INVALID_REPLICATION_FACTOR"],
-    "use at most as many replicas as there are brokers",
+    Unproven("use at most as many replicas as there are brokers"),
 )
 def too_many_replicas(fixed):
     """The application creates its topic with the replication factor of production."""
@@ -364,16 +366,16 @@ def too_many_replicas(fixed):
 @case(
     "--brokers 1 --config transaction.state.log.segment.bytes=100000",
     "request-rejected",
-    ["__transaction_state cannot be created"],
-    "set transaction.state.log.segment.bytes to at least 1048576",
+    ["creation of topic __transaction_state failed"],
+    Unproven("set transaction.state.log.segment.bytes to at least 1048576"),
     "--brokers 1 --config transaction.state.log.segment.bytes=1048576",
     name="transaction-topic-segment-size",
 )
 @case(
     "--brokers 1 --config transaction.state.log.replication.factor=3",
     "request-rejected",
-    ["__transaction_state cannot be created"],
-    "set transaction.state.log.replication.factor to at most the number of brokers",
+    ["creation of topic __transaction_state failed"],
+    Unproven("set transaction.state.log.replication.factor to at most the number of brokers"),
     "--brokers 1",
 )
 def transaction_topic_replication(fixed):
@@ -387,8 +389,8 @@ def transaction_topic_replication(fixed):
 @case(
     "--topic orders:1 --config auto.create.topics.enable=false",
     "request-rejected",
-    ["ordres does not exist, but orders does"],
-    "correct the topic's name",
+    ["no topic ordres", "topics: orders "],
+    Unproven("correct the topic's name"),
 )
 def unknown_topic(fixed):
     """The broker does not create the misspelled topic."""
@@ -398,16 +400,16 @@ def unknown_topic(fixed):
 @case(
     "--brokers 1 --topic orders:1:1 --config offsets.topic.segment.bytes=100000",
     "request-rejected",
-    ["__consumer_offsets cannot be created"],
-    "set offsets.topic.segment.bytes to at least 1048576",
+    ["creation of topic __consumer_offsets failed"],
+    Unproven("set offsets.topic.segment.bytes to at least 1048576"),
     "--brokers 1 --topic orders:1:1 --config offsets.topic.segment.bytes=1048576",
     name="offsets-topic-segment-size",
 )
 @case(
     "--brokers 1 --topic orders:1:1 --config offsets.topic.replication.factor=3",
     "request-rejected",
-    ["__consumer_offsets cannot be created"],
-    "set offsets.topic.replication.factor to at most the number of brokers",
+    ["creation of topic __consumer_offsets failed"],
+    Unproven("set offsets.topic.replication.factor to at most the number of brokers"),
     "--brokers 1 --topic orders:1:1",
 )
 def offsets_topic_replication(_fixed):
@@ -419,8 +421,8 @@ def offsets_topic_replication(_fixed):
 @case(
     "--topic orders:1 --user admin:admin-secret --user app:app-secret --config authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer --config super.users=User:admin",
     "request-rejected",
-    ["User:app Read on group billing"],
-    "add an ACL that allows it",
+    ["no ACL allows User:app", "group billing"],
+    Unproven("add an ACL that allows it"),
 )
 def missing_group_acl(fixed):
     """The user may read the topic, but not use the group."""
@@ -460,7 +462,12 @@ def short_script(fixed):
         writer.flush(WAIT)
 
 
-@case("--topic orders:1", "topic-empty", ["shop requested"], "flush the producer before it exits")
+@case(
+    "--topic orders:1",
+    "topic-empty",
+    ["shop requested"],
+    Unproven("flush the producer before it exits"),
+)
 def unflushed_producer(fixed):
     """The producer's process exits while the record is still in its buffer."""
     in_child(short_script, fixed)
@@ -522,7 +529,6 @@ def old_timestamp(fixed):
     "leftover-offsets",
     ["had committed offset 1"],
     "give each test its own group",
-    has_facts_first=True,
 )
 def leftover_offsets(fixed):
     """The second test reads the same record with the first test's group."""
@@ -537,7 +543,7 @@ def leftover_offsets(fixed):
     "--topic orders:1 --config group.min.session.timeout.ms=1000",
     "poll-interval-exceeded",
     ["checker"],
-    "increase max.poll.interval.ms",
+    Unproven("increase max.poll.interval.ms"),
 )
 def slow_handler(fixed):
     """The handler takes longer than the poll interval, so the consumer loses its partition."""
@@ -556,10 +562,9 @@ def slow_handler(fixed):
 
 @case(
     "--topic orders:3",
-    "order-across-partitions",
-    ["no order across partitions"],
-    "give the records whose order matters the same key",
-    has_facts_first=True,
+    None,
+    ["orders got 12 records in 3 partitions"],
+    Unproven("give the records whose order matters the same key"),
 )
 def order_across_partitions(fixed):
     """The test expects the order of writing from records in different partitions."""
@@ -579,6 +584,32 @@ def order_across_partitions(fixed):
 )
 def serializer_mismatch(fixed):
     """The topic has a registered schema, but the test writes plain JSON."""
+    header = register_order_schema()
+    send("orders", [(header if fixed else b"") + b'{"item": "tea"}'])
+    values = receive_and_close(consumer("orders"), 1)
+    # The application's error handler drops what it cannot deserialize.
+    expect([json.loads(each[5:]) for each in values if each.startswith(header)], [{"item": "tea"}])
+
+
+@case(
+    "--topic orders:1 --topic orders.DLT:1 --schema-registry 0",
+    None,
+    ["orders-dlt (auto-created) got 1 record", "orders.DLT got no records"],
+    Unproven("write to the dead-letter topic that the test reads"),
+    is_quick=True,
+)
+def wrong_dead_letter_topic(fixed):
+    """The poison pill is the test's own, and so is not the problem."""
+    register_order_schema()
+    steps("insert-poison-pill orders-0")
+    send(
+        "orders.DLT" if fixed else "orders-dlt", receive_and_close(consumer("orders"), 1, DEADLINE)
+    )
+    expect(len(stored("orders.DLT")), 1)
+
+
+def register_order_schema():
+    """Returns the header of the values that have the schema."""
     schema = {"type": "object", "properties": {"item": {"type": "string"}}}
     request = Request(
         os.environ["SCHEMA_REGISTRY_URL"] + "/subjects/orders-value/versions",
@@ -586,8 +617,4 @@ def serializer_mismatch(fixed):
         {"Content-Type": "application/json"},
     )
     with build_opener(ProxyHandler({})).open(request, timeout=WAIT) as response:
-        header = struct.pack(">bI", 0, json.load(response)["id"])
-    send("orders", [(header if fixed else b"") + b'{"item": "tea"}'])
-    values = receive_and_close(consumer("orders"), 1)
-    # The application's error handler drops what it cannot deserialize.
-    expect([json.loads(each[5:]) for each in values if each.startswith(header)], [{"item": "tea"}])
+        return struct.pack(">bI", 0, json.load(response)["id"])

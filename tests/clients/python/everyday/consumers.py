@@ -20,6 +20,7 @@ from support import (
     DEADLINE,
     WAIT,
     TestFailed,
+    Unproven,
     await_assignment,
     case,
     child,
@@ -75,10 +76,9 @@ def commit_with_plus_two(fixed):
 
 @case(
     TOPIC,
-    "lag-left",
-    ["closed with 100 records"],
-    "poll in a loop until all records have arrived",
-    has_facts_first=True,
+    None,
+    ["600 records in orders, and committed past 500"],
+    Unproven("poll in a loop until all records have arrived"),
 )
 def one_poll(fixed):
     """One poll returns max.poll.records."""
@@ -157,7 +157,7 @@ def redelivery(fixed):
     TOPIC,
     "consumer-stopped",
     ["checker in group billing stopped fetching after fault"],
-    KEEP_POLLING,
+    Unproven(KEEP_POLLING),
 )
 def stop_after_outage(fixed):
     errors = []
@@ -176,7 +176,7 @@ def stop_after_outage(fixed):
     expect(receive(reader, 1, wait(fixed)), [b"b"])
 
 
-@case(TOPIC, "partition-not-fetched", ["paused"], "resume the partition")
+@case(TOPIC, "partition-not-fetched", ["paused"], Unproven("resume the partition"))
 def paused_partition(fixed):
     reader = consumer("orders", {"fetch.wait.max.ms": 50})
     await_assignment(reader)
@@ -252,14 +252,19 @@ def fetch_returns_after_the_timeout(fixed):
 # Membership
 
 
-@case(TOPIC, "join-pending", ["JoinGroup request", "failed with NOT_COORDINATOR"])
+@case(TOPIC, "join-pending", ["JoinGroup request", "NOT_COORDINATOR"])
 def rejected_join(_fixed):
     send("orders", [b"tea"])
     steps("fault JoinGroup skip=1 error=NOT_COORDINATOR")
     expect(receive(consumer("orders"), 1), [b"tea"])
 
 
-@case(SHORT_SESSIONS, "poll-interval-exceeded", ["lag-left"], "take less time between polls")
+@case(
+    SHORT_SESSIONS,
+    "poll-interval-exceeded",
+    ["lag-left", "max.poll.interval.ms"],
+    Unproven("take less time between polls"),
+)
 def commit_after_slow_handler(fixed):
     """The rejected commit and the lag are only consequences."""
     send("orders", [b"a", b"b"])
@@ -350,8 +355,8 @@ def share_group_starts_at_the_end(fixed):
 
 @case(
     SHARE,
-    "records-released",
-    ["lock of share group workers"],
+    "request-rejected",
+    ["guess[records-released]", "lock of share group workers"],
     "increase the group's share.record.lock.duration.ms",
 )
 def share_lock_expires(fixed):
@@ -377,8 +382,8 @@ def share_delivery_limit(_fixed):
 @case(
     "--topic orders:2:3",
     "request-rejected",
-    ["FENCED_INSTANCE_ID", "JoinGroup request of second with the same group.instance.id"],
-    "give each consumer that runs at the same time its own group.instance.id",
+    ["FENCED_INSTANCE_ID", "group.instance.id"],
+    Unproven("give each consumer that runs at the same time its own group.instance.id"),
 )
 def shared_instance_id(fixed):
     """The second consumer replaces the first, for which that is a fatal error."""

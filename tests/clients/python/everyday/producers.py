@@ -12,6 +12,7 @@ from support import (
     DEADLINE,
     WAIT,
     TestFailed,
+    Unproven,
     api,
     case,
     child,
@@ -282,7 +283,7 @@ def first_retention_check(fixed):
     "--topic orders:6",
     "key-split",
     ["shop wrote it to orders-", "payments to orders-"],
-    "use the same partitioner in every producer",
+    Unproven("use the same partitioner in every producer"),
     is_quick=True,
 )
 def two_partitioners(fixed):
@@ -306,8 +307,8 @@ def two_partitioners(fixed):
 @case(
     "--topic orders:1:1",
     "request-rejected",
-    ["expected sequence number 1, but received 2"],
-    REPLACE_PRODUCER,
+    ["sequence number 2, and the expected one is 1"],
+    Unproven(REPLACE_PRODUCER),
 )
 def sequence_gap(fixed):
     """aiokafka skips a sequence number when a batch expires while its partition has no leader."""
@@ -345,7 +346,7 @@ def sequence_gap(fixed):
     asyncio.run(main())
 
 
-@case(REPLICATED, "producer-stopped", ["shop stopped sending after fault"], has_facts_first=True)
+@case(REPLICATED, None, ["orders got 12 records", "take all brokers down"])
 def producer_stops_after_error(_fixed):
     """The application treats a lost connection as fatal."""
     errors = []
@@ -439,7 +440,6 @@ def fenced_after_timeout(fixed):
     "producer-fenced",
     ["shop received"],
     "give each producer that runs at the same time its own transactional.id",
-    has_facts_first=True,
 )
 def shared_transactional_id(fixed):
     writer = transactional()

@@ -9,6 +9,7 @@ from confluent_kafka import KafkaException
 from support import (
     DEADLINE,
     WAIT,
+    Unproven,
     api,
     case,
     child,
@@ -29,7 +30,7 @@ TOPICS = "--topic in:1:3 --topic out:1:3 --fast"
 AFTER_SENDS = "commit an offset only after the sends for its record have succeeded"
 IF_AUTOMATIC = f"{AFTER_SENDS}; if commits are automatic,"
 CERTAIN = [
-    "group relay committed offset 2 of in-0, before the output of 2 records at offsets 0 and 1",
+    "group relay committed offset 2 of in-0, before the output of",
     "disconnected",
 ]
 
@@ -127,7 +128,7 @@ def librdkafka_relay(fixed):
     expect(kill_while_writes_fail(child_command(copy_with_librdkafka, fixed)), ["tea", "cake"])
 
 
-@relay_case(["committed offset 2 of in-0, possibly before"], LIBRDKAFKA_FIX)
+@relay_case(["committed offset 2 of in-0, possibly before"], Unproven(LIBRDKAFKA_FIX))
 def converting_relay(fixed):
     """Only the exit of the two clients links the output with the input."""
     expect(

@@ -29,12 +29,16 @@ class TestFailed(Exception):
     """The assertion of the imitated test failed."""
 
 
+class Unproven(str):
+    """A fix that klamm must not print, because the recording does not prove that it applies."""
+
+
 @dataclass
 class Case:
     function: Callable[[bool], None]
     # The options of `klamm run`.
     options: str
-    # The kind of the first diagnosis, or None if klamm must print only facts.
+    # The kind of the first diagnosis, or None if klamm must print only what the test did.
     kind: str | None
     # Text that the explanation must contain.
     keywords: Sequence[str] = ()
@@ -43,7 +47,6 @@ class Case:
     fixed_options: str | None = None
     # The warnings that the fix makes harmless instead of removing them.
     remaining: Sequence[str] = ()
-    has_facts_first: bool = False
     # The client whose program the variable EVERYDAY_PROGRAM must have, as a JSON array.
     needs: str | None = None
     # Whether the case waits for no timeout, and so is a part of the default run.

@@ -15,7 +15,7 @@ use klamm_history::ConsumerUse;
 use klamm_wire::api::encode_response;
 use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{ApiKey, FrameError, KafkaVersion, StrBytes, frame};
-use klamm_world::recording::HandshakeFailure;
+use klamm_world::recording::unsupported_version;
 use klamm_world::{ClientRequest, SaslState};
 use smallvec::SmallVec;
 use tokio::time::{Sleep, sleep, sleep_until};
@@ -551,7 +551,7 @@ impl Connection {
                 } else {
                     tracing::warn!(client, %error, "closing connection: invalid request");
                     if let FrameError::UnsupportedVersion { key, version, min, max } = error {
-                        let reason = HandshakeFailure::unsupported_version(key, version, min, max);
+                        let reason = unsupported_version(key, version, min, max);
                         self.driver.with("handshake", |state| state.fail_handshake(&reason));
                     }
                 }

@@ -29,7 +29,7 @@ mod secrets;
 mod settings;
 mod value;
 
-pub use handshake::HandshakeFailure;
+pub use handshake::unsupported_version;
 pub use origin::RecordingOrigin;
 pub use replay::{Fidelity, Replay, replay};
 pub use secrets::{mask_input, mask_plugin_secrets, mask_settings};

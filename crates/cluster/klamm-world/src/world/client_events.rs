@@ -10,7 +10,6 @@ use klamm_history::{
     ClientEvent, Clients, ClosedBy, Cluster, History, Instant, Nodes, Removal, Subscription,
 };
 use klamm_metadata::MetadataImage;
-use klamm_wire::StrBytes;
 
 use super::World;
 use crate::input::{Output, ResponseCorruption};
@@ -129,9 +128,5 @@ impl Cluster for World {
 
     fn last_known_partition(&self, at: &TopicPartition) -> Option<PartitionStatus> {
         self.last_known_partition(at)
-    }
-
-    fn offsets_partition_below_min_isr(&self, group: &StrBytes) -> Option<TopicPartition> {
-        self.offsets_partition_below_min_isr(group)
     }
 }

@@ -79,19 +79,12 @@ pub enum Cause {
     RecordRepeated { codec: Option<String> },
     /// A member does not fetch an assigned partition.
     NotFetched { may_be_unreachable: bool },
-    /// A consumer is joining its group again. `error` is that of its last request to join.
-    /// `awaits_previous_member` is set while the coordinator still has its previous member id.
-    Rejoining { error: Option<String>, awaits_previous_member: bool },
-    /// A consumer keeps looking up its coordinator, and sends no request to it.
-    CoordinatorNotReached,
-    /// A consumer's last request of an API failed with `error`, or got no response.
+    /// A client's last request of an API failed with `error`, or got no response.
     RequestFailed { api: String, error: Option<String> },
     /// A consumer's last fetch was redirected to another replica (KIP-392).
     FetchRedirected { broker: i32 },
-    /// A consumer's last fetch was throttled.
+    /// A quota delays a consumer's requests.
     FetchThrottled,
-    /// A consumer's last fetch returned no records.
-    FetchEmpty,
     /// A consumer uses `isolation.level=read_uncommitted`.
     ReadUncommitted,
 
@@ -219,11 +212,8 @@ impl Cause {
             | Self::PartitionNeverCommitted
             | Self::RecordRepeated { .. }
             | Self::NotFetched { .. }
-            | Self::Rejoining { .. }
-            | Self::CoordinatorNotReached
             | Self::RequestFailed { .. }
             | Self::FetchThrottled
-            | Self::FetchEmpty
             | Self::ReadUncommitted
             | Self::TransactionTimedOut
             | Self::TransactionAbandoned

@@ -177,19 +177,6 @@ impl Cause {
                 };
                 format!("the partition is assigned to it, but possibly it is paused, {alternatives}")
             }
-            Self::Rejoining { error, awaits_previous_member } => {
-                let mut sentence = "it is rejoining its group".to_owned();
-                if *awaits_previous_member {
-                    sentence += ", which waits for the session of its previous member to end";
-                }
-                if let Some(error) = error {
-                    sentence += &format!("; its last request to join failed with {error}");
-                }
-                sentence
-            }
-            Self::CoordinatorNotReached => {
-                "it keeps looking up its group's coordinator, and has not reached it".to_owned()
-            }
             Self::RequestFailed { api, error } => {
                 format!("its last {api} request {}", request_outcome(error.as_deref()))
             }
@@ -197,9 +184,6 @@ impl Cause {
                 format!("its last Fetch request was redirected to broker {broker}")
             }
             Self::FetchThrottled => "its last Fetch request was throttled".to_owned(),
-            Self::FetchEmpty => {
-                "it fetches the partition, but its last Fetch request returned no records".to_owned()
-            }
             Self::ReadUncommitted => "the consumer uses isolation.level=read_uncommitted".to_owned(),
 
             Self::TransactionTimedOut => "the transaction timed out".to_owned(),

@@ -7,7 +7,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::commits::failure;
 use super::members::Removal;
 use super::progress::{Gap, GapCause, Progress, Redelivery, RedeliveryCause};
-use super::{Consumers, Owner, failing_record};
+use super::{Consumers, Owner};
 use crate::cause::{Cause, Departure};
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
@@ -416,7 +416,7 @@ impl<'a> Subject<'a> {
             self.committed().is_some() || was_evicted || !self.has_stopped(group)
         });
         let codec = self.progress.doubtful_codec();
-        let (_, fix) = failing_record(codec);
+        let fix = if codec.is_some() { Fix::CodecOrSkipFailingRecord } else { Fix::SkipFailingRecord };
         let members = self.owner.group().and_then(|group| self.consumers.members.group(self.model, group));
         let has_lost_partition = !self.progress.rejected.is_empty()
             || members.is_some_and(|members| members.removals.iter().any(Removal::is_eviction_while_running));

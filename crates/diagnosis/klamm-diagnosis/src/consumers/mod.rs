@@ -27,8 +27,7 @@ use self::members::Members;
 pub(crate) use self::progress::{AcceptedCommit, Received};
 use self::progress::{GapCause, Progress};
 use self::readers::Readers;
-use crate::cause::{Cause, codec_clause};
-use crate::fix::Fix;
+use crate::cause::Cause;
 use crate::logs::{EntryId, LogId};
 use crate::observer::Model;
 use klamm_history::FaultRef;
@@ -90,12 +89,6 @@ impl Read<'_> {
     pub(crate) fn committed_offset(&self) -> i64 {
         self.committed.map_or(0, |(offset, _)| offset)
     }
-}
-
-/// Returns the end of a cause and the fix for a consumer that does not get past a record.
-pub(crate) fn failing_record(doubtful_codec: Option<Compression>) -> (String, Fix) {
-    let fix = if doubtful_codec.is_some() { Fix::CodecOrSkipFailingRecord } else { Fix::SkipFailingRecord };
-    (codec_clause(doubtful_codec.map(Compression::name)), fix)
 }
 
 /// The state of all consumers and groups.

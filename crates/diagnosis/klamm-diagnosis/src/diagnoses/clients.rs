@@ -1,27 +1,21 @@
-//! Diagnoses about connections: clients that could not connect, and those that connect too often.
+//! Diagnoses about clients that could not connect.
 
+use klamm_common::TopicPartition;
 use klamm_common::trace::phrases::List;
-use klamm_common::{ConnectionId, TraceKind};
+use klamm_history::{Host, Moment, Sent};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
+use klamm_wire::request_topics::any_topic_matches;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
-use klamm_world::recording::HandshakeFailure;
 
 use super::{Case, Diagnosis, Rank, note};
-use crate::finding::FindingKind;
-use crate::fix::Fix;
-use crate::library::KLAMM_CLIENT;
-use crate::library::has_version_setting;
-use crate::observer::{Model, error_of};
+use crate::finding::{Finding, FindingKind, Severity};
+use crate::observer::{Model, error_of, topic_name};
 use crate::text::count;
-use klamm_history::Moment;
-use klamm_history::{Host, Sent};
 
 /// The names of the loopback interface that every client on the same host can reach.
 const LOOPBACK: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
-/// The number of connections from which one Produce request for each is wasteful.
-const MANY_CONNECTIONS: usize = 10;
 
 /// What the connections with one `client.id` did in the current test.
 #[derive(Debug, Default)]
@@ -30,37 +24,27 @@ pub(super) struct Client {
     /// Whether it sent a request that a client does not send to its bootstrap server.
     pub(super) is_past_bootstrap: bool,
     is_remote: bool,
-    /// Whether it has named its library (KIP-511), and so uses the protocol of Kafka 2.4 or later.
-    has_recent_protocol: bool,
-    /// The number of times that it has requested each topic's metadata by name.
-    pub(super) looked_up: SortedMap<StrBytes, usize>,
+    /// The topics whose metadata it has requested by name.
+    pub(super) looked_up: SortedSet<StrBytes>,
     /// The topics that did not exist when it requested them without creating them, as consumers do.
     pub(super) missed: SortedSet<StrBytes>,
     needs_coordinator: bool,
-    produce_requests: usize,
-    produce_connections: SortedSet<ConnectionId>,
-}
-
-/// The attempts to connect that failed for one reason.
-#[derive(Debug, Clone, Copy)]
-struct Failures {
-    first: Moment,
-    count: usize,
+    /// The partitions that did not exist when it requested their committed offsets. A client that
+    /// knows the metadata sends no other request for them.
+    pub(super) missing_partitions: SortedMap<TopicPartition, Moment>,
 }
 
 /// The external clients of the current test.
 #[derive(Debug, Default)]
-pub(super) struct Clients {
+pub(crate) struct Clients {
     pub(super) by_id: SortedMap<StrBytes, Client>,
-    pub(super) has_simulated: bool,
-    has_earlier_clients: bool,
+    pub(crate) has_simulated: bool,
     test_start: Moment,
-    /// The client and the connection of the latest request.
-    latest: Option<(StrBytes, ConnectionId)>,
-    principals: SortedMap<ConnectionId, String>,
-    /// The failures since each client last authenticated, by client and reason.
-    logins: SortedMap<(StrBytes, String), Failures>,
-    handshakes: SortedMap<StrBytes, Failures>,
+    /// The topics that did not exist when a Metadata request allowed their creation, and that no
+    /// client has tried to create since.
+    pub(super) auto_created: SortedSet<StrBytes>,
+    /// The times at which connections have failed, by reason.
+    handshakes: SortedMap<StrBytes, Vec<Moment>>,
     /// The number of the world's failed handshakes that have been observed.
     known_handshakes: usize,
     /// The host and the port in the latest Metadata response, for each broker.
@@ -68,23 +52,21 @@ pub(super) struct Clients {
 }
 
 impl Clients {
-    pub(super) fn on_instant(&mut self, model: &Model, world: &World) {
+    pub(crate) fn on_instant(&mut self, model: &Model, world: &World) {
         if self.test_start != model.test_start {
             self.test_start = model.test_start;
-            self.has_earlier_clients |= !self.by_id.is_empty();
-            (self.by_id, self.logins, self.handshakes) = Default::default();
+            (self.by_id, self.handshakes) = Default::default();
         }
         for reason in world.failed_handshakes().iter().skip(self.known_handshakes) {
-            self.handshakes
-                .entry(reason.clone())
-                .or_insert(Failures { first: model.now(), count: 0 })
-                .count += 1;
+            self.handshakes.entry(reason.clone()).or_default().push(model.now());
             self.known_handshakes += 1;
         }
     }
 
-    pub(super) fn on_request(&mut self, model: &Model, sent: &Sent) {
-        self.latest = Some((sent.client.clone(), sent.connection));
+    pub(crate) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
+        if let Request::CreateTopics(request) = &sent.request {
+            self.auto_created.retain(|name| request.topics.iter().all(|topic| topic.name.0 != *name));
+        }
         let Some(host) = model.external_host(sent.connection) else { return };
         let new = || Client { first_request: sent.at, ..Client::default() };
         let client = self.by_id.entry(sent.client.clone()).or_insert_with(new);
@@ -93,28 +75,33 @@ impl Clients {
             Request::Metadata(request) => {
                 let names = request.topics.iter().flatten().filter_map(|topic| topic.name.as_ref());
                 for name in names {
-                    *client.looked_up.entry(name.0.clone()).or_default() += 1;
+                    client.looked_up.insert(name.0.clone());
+                    if request.allow_auto_topic_creation && !model.logs.has_existed_since(name, model.now()) {
+                        self.auto_created.insert(name.0.clone());
+                    }
                 }
             }
             Request::FindCoordinator(_) => client.needs_coordinator = true,
-            Request::ApiVersions(request) => {
-                client.has_recent_protocol |= !request.client_software_name.is_empty()
-            }
-            Request::SaslHandshake(_)
+            Request::ApiVersions(_)
+            | Request::SaslHandshake(_)
             | Request::SaslAuthenticate(_)
             | Request::GetTelemetrySubscriptions(_) => {}
             Request::InitProducerId(request) if request.transactional_id.is_none() => {}
-            Request::Produce(_) => {
-                client.is_past_bootstrap = true;
-                client.produce_requests += 1;
-                client.produce_connections.insert(sent.connection);
-            }
             _ => client.is_past_bootstrap = true,
+        }
+        if matches!(sent.request, Request::OffsetFetch(_)) {
+            any_topic_matches(&sent.request, &mut |topic, index| {
+                let partition = TopicPartition::new(topic_name(world, topic), index.unwrap_or_default());
+                client
+                    .missing_partitions
+                    .extend(model.logs.find(&partition).is_none().then_some((partition, sent.at)));
+                false
+            });
         }
     }
 
-    pub(super) fn on_response(&mut self, sent: &Sent, response: &Response) {
-        let (Request::Metadata(request), Response::Other(response)) = (&sent.request, response) else {
+    pub(crate) fn on_response(&mut self, sent: &Sent, response: Option<&Response>) {
+        let (Request::Metadata(request), Some(Response::Other(response))) = (&sent.request, response) else {
             return;
         };
         let ResponseKind::Metadata(response) = &**response else { return };
@@ -126,94 +113,40 @@ impl Clients {
             client.missed.extend(unknown.filter_map(|topic| Some(topic.name.clone()?.0)));
         }
     }
-
-    pub(super) fn on_event(&mut self, model: &Model, event: &TraceKind) {
-        // A broker authenticates a client while it handles that client's request.
-        let Some((client, connection)) = &self.latest else { return };
-        match event {
-            TraceKind::ClientLoggedIn { principal, .. } => {
-                self.principals.insert(*connection, principal.to_string());
-                self.logins.retain(|(other, _), _| other != client);
-            }
-            TraceKind::LoginRefused { cause, .. } => {
-                let failures = self.logins.entry((client.clone(), cause.clone()));
-                failures.or_insert(Failures { first: model.now(), count: 0 }).count += 1;
-            }
-            _ => {}
-        }
-    }
-
-    /// Returns whether a setting can change the version of a rejected request. Its sender is
-    /// unknown, so each client with an old protocol must have such a setting.
-    fn can_configure_version(&self) -> bool {
-        let is_suspect =
-            |id: &StrBytes, client: &Client| !client.has_recent_protocol && **id != *KLAMM_CLIENT;
-        let mut suspects = self.by_id.iter().filter(|(id, client)| is_suspect(id, client)).peekable();
-        suspects.peek().is_some() && suspects.all(|(id, _)| has_version_setting(id))
-    }
-
-    /// Returns the principal of a connection that has authenticated.
-    pub(super) fn principal(&self, connection: ConnectionId) -> Option<&str> {
-        self.principals.get(&connection).map(String::as_str)
-    }
 }
 
 impl Case<'_> {
     pub(super) fn connection_diagnoses(&self) -> Vec<Diagnosis> {
-        let Clients { logins, handshakes, by_id, has_simulated, .. } = &self.evidence.clients;
         let mut diagnoses = Vec::new();
-        // A fault can replace a certificate or expire a credential.
-        let is_misconfigured = !self.model.has_faults();
-        for (reason, Failures { first, count: times }) in handshakes {
-            let message = format!("{} failed: {reason}", count(*times, "connection"));
-            let (cause, fix) = match HandshakeFailure::of(reason) {
-                HandshakeFailure::UnsupportedVersion => (
-                    "a broker closes the connection on a request version that it does not support; \
-                     the client library lacks a supported one, or is configured for another Kafka version",
-                    self.evidence.clients.can_configure_version().then_some(Fix::ClientVersion),
-                ),
-                HandshakeFailure::Tls => (
-                    "the security settings of the client and of the listener do not match",
-                    is_misconfigured.then_some(Fix::SecurityProtocol),
-                ),
-            };
-            let finding = note(FindingKind::HandshakeFailed, *first, &message, cause, fix);
-            diagnoses.push((Rank::Rejected, finding.with_count(*times)));
+        for (reason, times) in &self.clients.handshakes {
+            let message = format!("{} failed: {reason}", count(times.len(), "connection"));
+            let finding =
+                Finding::new(FindingKind::HandshakeFailed, Severity::Note, times[0], &message, None);
+            diagnoses.push((Rank::Rejected, finding.with_count(times.len())));
         }
-        for ((client, reason), Failures { first, count: times }) in logins {
-            let message = format!("{} of {client} to authenticate failed", count(*times, "attempt"));
-            let fix = is_misconfigured.then_some(Fix::Credentials);
-            let finding = note(FindingKind::AuthenticationFailed, *first, &message, reason, fix);
-            diagnoses.push((Rank::Rejected, finding.with_client(client).with_count(*times)));
-        }
-        if diagnoses.is_empty() && by_id.is_empty() && !has_simulated {
-            // A test that only uses klamm's own API has no client either, and a fault can keep one
-            // away.
-            let is_used = self.model.has_faults()
-                || self.model.logs.latest().any(|log| self.written(log).next().is_some());
-            let period = if self.evidence.clients.has_earlier_clients {
-                "since the previous test ended"
-            } else {
-                "to the cluster"
-            };
-            let finding = note(
-                FindingKind::NoClient,
-                self.model.now(),
-                &format!("no client has sent a request {period}"),
-                "possibly the application has other bootstrap servers, or has not started",
-                Some(Fix::BootstrapServers),
-            );
-            diagnoses.push((if is_used { Rank::Weak } else { Rank::Likely }, finding));
-        } else if diagnoses.is_empty() {
-            diagnoses.extend(self.unreachable_address());
+        if diagnoses.is_empty() {
+            diagnoses.extend(self.no_client().or_else(|| self.unreachable_address()));
         }
         diagnoses
+    }
+
+    fn no_client(&self) -> Option<Diagnosis> {
+        let Clients { by_id, has_simulated, .. } = self.clients;
+        // A test that only uses klamm's own API has no client either, and a fault can keep one away.
+        let is_used =
+            self.model.has_faults() || self.model.logs.latest().any(|log| self.written(log).next().is_some());
+        if !by_id.is_empty() || *has_simulated || is_used {
+            return None;
+        }
+        let message = "no client has sent a request in this test";
+        let cause = "possibly the application has other bootstrap servers, or has not started";
+        Some((Rank::Likely, note(FindingKind::NoClient, self.model.now(), message, cause, None)))
     }
 
     /// A client that only asks for addresses may also have had nothing to do. So this needs an
     /// address that is not the client's own loopback interface.
     fn unreachable_address(&self) -> Option<Diagnosis> {
-        let Clients { by_id, advertised, .. } = &self.evidence.clients;
+        let Clients { by_id, advertised, .. } = self.clients;
         let is_local = advertised.iter().all(|(host, _)| LOOPBACK.contains(&&**host));
         let (id, client) = by_id.iter().find(|(_, client)| {
             let others = by_id.values().filter(|other| other.is_remote == client.is_remote);
@@ -232,27 +165,8 @@ impl Case<'_> {
             client.first_request,
             &format!("{id} reached the bootstrap server, but possibly cannot reach {addresses}"),
             "it requested metadata, and then sent nothing to the brokers that the response names",
-            Some(Fix::AdvertisedAddress),
+            None,
         );
-        Some((Rank::Rejected, finding.with_client(id)))
-    }
-
-    pub(super) fn waste_diagnoses(&self) -> Vec<Diagnosis> {
-        let is_wasteful = |(_, client): &(&StrBytes, &Client)| {
-            let connections = client.produce_connections.len();
-            connections >= MANY_CONNECTIONS && client.produce_requests < 2 * connections
-        };
-        let diagnosis = |(id, client): (&StrBytes, &Client)| {
-            let (connections, requests) = (client.produce_connections.len(), client.produce_requests);
-            let finding = note(
-                FindingKind::ConnectionPerRecord,
-                client.first_request,
-                &format!("{id} opened {connections} connections for {requests} Produce requests"),
-                "possibly it creates a new producer for each record",
-                None,
-            );
-            (Rank::Weak, finding.with_client(id).with_count(connections))
-        };
-        self.evidence.clients.by_id.iter().filter(is_wasteful).map(diagnosis).collect()
+        Some((Rank::Likely, finding.with_client(id)))
     }
 }

@@ -9,13 +9,11 @@ use super::{Case, Diagnosis, Rank, Reader, between};
 use crate::consumers::{AcceptedCommit, Read};
 use crate::finding::FindingKind;
 use crate::fix::Fix;
-use crate::logs::{Entry, EntryId};
+use crate::logs::Entry;
 use crate::text::count;
 
 /// The time within which a running consumer commits. `auto.commit.interval.ms` is 5 s by default.
 const COMMIT_TIME: Duration = Duration::from_secs(6);
-/// The time within which a consumer that is closed leaves its group after its last commit.
-const CLOSE_TIME: Duration = Duration::from_secs(1);
 
 impl<'a> Case<'a> {
     /// Returns the records that a consumer has received, and its group has not committed. A
@@ -88,70 +86,20 @@ impl<'a> Case<'a> {
         // A commit of the first record's offset passes nothing, so a correct consumer has no reason
         // for it.
         let first_offset = read.delivered.keys().next().map(|id| logs[*id].offset);
-        let (rank, predicate, cause, fix) = if first_offset == Some(first.offset)
-            && first.offset < last.offset
-        {
-            (
-                Rank::Likely,
-                format!(
-                    "committed the offset of a record that it had received in all {}, so each was one too low",
-                    count(read.commits.len(), "commit")
-                ),
-                "a commit is the offset of the next record to read, so the group receives its last record again",
-                Some(Fix::CommitNextOffset),
-            )
-        } else if read.ineffective_commit.is_some() {
-            // The consumer has sent a higher offset since.
+        if first_offset != Some(first.offset) || first.offset >= last.offset {
             return None;
-        } else {
-            (
-                Rank::Possible,
-                format!(
-                    "committed offset {}, which is that of the last record that it had received",
-                    last.offset
-                ),
-                "either the commit is one too low, because it must be the offset of the next record, or that record was not processed",
-                None,
-            )
-        };
+        }
         let statement = Statement {
             kind: FindingKind::CommitTooLow,
             at: last.at,
-            predicate,
-            cause: cause.to_owned(),
-            fix,
-        };
-        Some((rank, self.about(read, &[record], statement)))
-    }
-
-    /// Finds a consumer that committed its position and left, although records were available.
-    pub(super) fn closed_early(&self, read: &Read<'_>) -> Option<Diagnosis> {
-        let (logs, commit) = (&self.model.logs, read.commits.last()?);
-        let group = read.group?;
-        let left = self
-            .members_of(group)
-            .next_back()?
-            .left
-            .filter(|left| between(commit.at, *left) <= CLOSE_TIME)?;
-        if read.ineffective_commit.is_some()
-            || self.members_of(group).any(|member| member.end(&self.model.history) > left)
-        {
-            return None;
-        }
-        let is_available = |id: &EntryId| logs[*id].readable.is_some_and(|readable| readable < commit.at);
-        let records = logs.sorted(logs.surviving(read.log, commit.offset..i64::MAX).filter(is_available));
-        records.first()?;
-        let statement = Statement {
-            kind: FindingKind::LagLeft,
-            at: left,
-            predicate: format!("closed with {} left", self.describe(read.log, &records)),
-            cause: format!(
-                "it committed offset {} and left the group; one poll can return only some of the records",
-                commit.offset
+            predicate: format!(
+                "committed the offset of a record that it had received in all {}, so each was one too low",
+                count(read.commits.len(), "commit")
             ),
-            fix: Some(Fix::PollInLoop),
+            cause: "a commit is the offset of the next record to read, so the group receives its last record again".to_owned(),
+            fix: Some(Fix::CommitNextOffset),
         };
-        Some((Rank::Possible, self.about(read, &records, statement)))
+        Some((Rank::Likely, self.about(read, &[record], statement)))
     }
 
     pub(super) fn not_committed(&self, read: &Read<'_>) -> Option<Diagnosis> {
@@ -172,14 +120,12 @@ impl<'a> Case<'a> {
             cause: "possibly its handler is blocked or keeps retrying, or it does not commit".to_owned(),
             fix: None,
         };
-        let finding = self.about(read, &records, statement);
+        let finding = self.about_one_of(read, &records, statement);
         if let Some((cause, fault)) = &read.ineffective_commit {
             return Some((Rank::Possible, finding.with_cause(cause.clone(), self.model.faults.get(*fault))));
         }
-        if let Some(obstacle) = self.group_obstacle(read.client, read.group?, received) {
-            return Some((Rank::Possible, obstacle.explain(self.model, finding)));
-        }
+        // Many consumers in tests never commit.
         let commits = self.reads.iter().any(|other| other.group == read.group && other.committed.is_some());
-        Some((if commits { Rank::Possible } else { Rank::Weak }, finding))
+        commits.then_some((Rank::Possible, finding))
     }
 }

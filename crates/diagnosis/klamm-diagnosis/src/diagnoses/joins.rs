@@ -12,13 +12,10 @@ use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
 use crate::logs::LogId;
 use crate::text::count;
-use klamm_history::FaultRef;
-use klamm_history::{FailedJoins, Member};
+use klamm_history::Member;
 
 /// The time within which a running consumer fetches its new partitions, or closes its connections.
 const REACTION_TIME: Duration = Duration::from_secs(1);
-/// The duration from which a join was held by the coordinator.
-const SLOW_JOIN: Duration = Duration::from_millis(500);
 
 /// The reason that a member never fetched a partition.
 struct Reason {
@@ -26,30 +23,7 @@ struct Reason {
     /// The end of the message, after the records.
     clause: String,
     cause: String,
-    fault: Option<FaultRef>,
     fix: Option<Fix>,
-}
-
-impl Reason {
-    const fn new(kind: FindingKind, clause: String, cause: String, fix: Option<Fix>) -> Self {
-        Self { kind, clause, cause, fault: None, fix }
-    }
-}
-
-fn rejected_join(group: &StrBytes, failed: &FailedJoins) -> Reason {
-    let FailedJoins { api, error, fault, count: times, .. } = *failed;
-    let outcome =
-        error.map_or_else(|| "got no response".to_owned(), |error| format!("failed with {}", error.name()));
-    let requests = if times == 1 { format!("{api} request") } else { format!("{times} {api} requests") };
-    let cause = match &failed.below_min_isr {
-        Some(partition) => format!(
-            "its last {requests} {outcome}, while {partition} had fewer in-sync replicas than \
-             min.insync.replicas, so the coordinator could not store the group"
-        ),
-        None => format!("its last {requests} {outcome}"),
-    };
-    let clause = format!("because it could not join group {group}");
-    Reason { fault, ..Reason::new(FindingKind::JoinPending, clause, cause, None) }
 }
 
 fn topics_of(member: &Member) -> String {
@@ -69,7 +43,6 @@ impl Case<'_> {
             let found = [
                 current.iter().rev().find_map(|member| self.without_records(group, member)),
                 current.iter().filter(|_| !is_evicted).find_map(|member| self.poll_timeout(group, member)),
-                self.shared(group, &current),
             ];
             diagnoses
                 .extend(found.into_iter().flatten().map(|(rank, it)| (rank, it.with_group(Some(group)))));
@@ -80,7 +53,7 @@ impl Case<'_> {
     /// Explains why a member never fetched a partition whose records its group has not received.
     fn without_records(&self, group: &StrBytes, member: &Member) -> Option<Diagnosis> {
         let (model, client, end) = (self.model, member.client(), member.end(&self.model.history));
-        let missed = self.evidence.clients.by_id.get(client).into_iter().flat_map(|it| &it.missed);
+        let missed = self.clients.by_id.get(client).into_iter().flat_map(|it| &it.missed);
         // A later rebalance can take a partition away.
         let since = member.assignment_at(end).map_or(member.joined, |(at, _)| *at);
         let is_fetched = |log: LogId| {
@@ -99,23 +72,18 @@ impl Case<'_> {
             Some(reason) => reason,
             None => self.unassigned(group, member, partition)?,
         };
-        let Reason { kind, clause, cause, fault, fix } = reason;
+        let Reason { kind, clause, cause, fix } = reason;
         let message =
             format!("{client} never fetched {} of {partition}, {clause}", count(records.len(), "record"));
         let finding =
             note(kind, member.joined, &message, &cause, fix).with_client(client).with_partition(partition);
-        let finding =
-            Finding { fault: model.faults.get(fault), ..finding.with_records(&records, &model.schemas) };
-        Some((Rank::Likely, finding))
+        Some((Rank::Likely, finding.with_records(&records, &model.schemas)))
     }
 
     /// Explains why a member got its assignment too late to use it, or never.
     fn unfinished_join(&self, group: &StrBytes, member: &Member) -> Option<Reason> {
         let (model, end) = (self.model, member.end(&self.model.history));
         let assigned = member.assignments.first().map(|(at, _)| *at);
-        if let Some(failed) = member.failed_joins.as_ref().filter(|_| assigned.is_none()) {
-            return Some(rejected_join(group, failed));
-        }
         // The members that were in the group when this one joined, and until shortly before it
         // stopped.
         let is_present = |other: &&Member| {
@@ -131,14 +99,14 @@ impl Case<'_> {
         };
         if let Some(unclosed) = others.iter().find(has_vanished) {
             let other = unclosed.client();
-            return Some(Reason::new(
-                FindingKind::MemberNotClosed,
-                format!("because group {group} was waiting for {other}"),
-                format!(
+            return Some(Reason {
+                kind: FindingKind::MemberNotClosed,
+                clause: format!("because group {group} was waiting for {other}"),
+                cause: format!(
                     "{other} disconnected without leaving the group, and stays a member until its session expires"
                 ),
-                (!model.has_faults()).then_some(Fix::CloseConsumer),
-            ));
+                fix: (!model.has_faults()).then_some(Fix::CloseConsumer),
+            });
         }
         let has_received =
             |read: &Read<'_>| read.group == Some(group) && read.last_delivery > Some(member.joined);
@@ -148,37 +116,31 @@ impl Case<'_> {
         }
         let wait = between(member.joined, assigned.unwrap_or(end).min(end));
         let (delay, waited) = (model.initial_rebalance_delay, seconds(wait));
-        let (cause, fix) = match others.first() {
-            _ if wait < SLOW_JOIN && delay.is_zero() => (
+        let (cause, fix) = if others.is_empty() && !delay.is_zero() && !model.has_faults() {
+            let cause = format!(
+                "it had waited {waited}, and a group's first rebalance waits for group.initial.rebalance.delay.ms, which is {}",
+                seconds(delay)
+            );
+            (cause, Some(Fix::InitialRebalanceDelay))
+        } else if let Some(other) = others.first().filter(|_| !model.has_faults()) {
+            (
                 format!(
-                    "it had only {} after its first request to join",
-                    seconds(between(member.joined, end))
-                ),
-                Some(Fix::PollInLoop),
-            ),
-            _ if self.awaits_previous_member(group, member) => {
-                (format!("it had waited {waited} for the session of its previous member to end"), None)
-            }
-            _ if model.has_faults() => (format!("it had waited {waited} for its assignment"), None),
-            Some(other) => (
-                format!(
-                    "it had waited {waited}, because a rebalance waits for {} to poll and rejoin",
+                    "it had waited {waited}, and a rebalance waits for {} to poll and rejoin",
                     other.client()
                 ),
-                Some(Fix::CloseConsumer),
-            ),
-            None if !delay.is_zero() => (
-                format!(
-                    "it had waited {waited}, and a group's first rebalance waits for group.initial.rebalance.delay.ms, which is {}",
-                    seconds(delay)
-                ),
-                Some(Fix::InitialRebalanceDelay),
-            ),
-            None => (format!("it had waited {waited} for its assignment"), None),
+                None,
+            )
+        } else {
+            (format!("it had waited {waited} for its assignment"), None)
         };
         let state =
             if assigned.is_some_and(|at| at < end) { "had only just joined" } else { "was still joining" };
-        Some(Reason::new(FindingKind::JoinPending, format!("because it {state} group {group}"), cause, fix))
+        Some(Reason {
+            kind: FindingKind::JoinPending,
+            clause: format!("because it {state} group {group}"),
+            cause,
+            fix,
+        })
     }
 
     /// Explains why no member of a group was assigned a partition, if none was.
@@ -201,35 +163,37 @@ impl Case<'_> {
             return None;
         }
         if model.logs[log].created > member.joined {
-            return Some(Reason::new(
-                FindingKind::TopicCreatedLate,
-                format!("which did not exist when it joined group {group}"),
-                "the group assigns a new partition only after its consumers refresh their metadata"
+            return Some(Reason {
+                kind: FindingKind::TopicCreatedLate,
+                clause: format!("which did not exist when it joined group {group}"),
+                cause: "the group assigns a new partition only after its consumers refresh their metadata"
                     .to_owned(),
-                Some(Fix::CreateBeforeConsumer),
-            ));
+                fix: Some(Fix::CreateBeforeConsumer),
+            });
         }
         if !member.topics.contains(&partition.topic) {
             return None;
         }
         let clause = format!("because group {group} assigned it to no member");
-        Some(match current.iter().find(|other| !other.topics.contains(&partition.topic)) {
-            Some(other) => Reason::new(
-                FindingKind::SubscriptionsDiffer,
-                format!("because the members of group {group} subscribe to different topics"),
-                format!(
-                    "one member subscribes to {}, and another to {}; the group's leader assigned {partition} to no \
-                     member, because some clients assign only their own topics",
-                    topics_of(member),
-                    topics_of(other)
-                ),
-                Some(Fix::GroupPerSubscription),
-            ),
-            None => {
-                let cause =
-                    "possibly the group's leader did not know the partition, or its assignor omitted it";
-                Reason::new(FindingKind::NoAssignment, clause, cause.to_owned(), None)
-            }
+        let Some(other) = current.iter().find(|other| !other.topics.contains(&partition.topic)) else {
+            let cause = "possibly the group's leader did not know the partition, or its assignor omitted it";
+            return Some(Reason {
+                kind: FindingKind::NoAssignment,
+                clause,
+                cause: cause.to_owned(),
+                fix: None,
+            });
+        };
+        let cause = format!(
+            "the members subscribe to different topics, {} and {}, and some clients assign only their own",
+            topics_of(member),
+            topics_of(other)
+        );
+        Some(Reason {
+            kind: FindingKind::SubscriptionsDiffer,
+            clause,
+            cause,
+            fix: Some(Fix::GroupPerSubscription),
         })
     }
 
@@ -259,46 +223,5 @@ impl Case<'_> {
             );
             (Rank::Likely, finding.with_client(client))
         })
-    }
-
-    /// Finds two members that divided a topic with records between them.
-    fn shared(&self, group: &StrBytes, members: &[&Member]) -> Option<Diagnosis> {
-        let diagnose = |(first, second): (&Member, &Member)| {
-            let end = first.end(&self.model.history).min(second.end(&self.model.history));
-            let is_written = |topic: &&StrBytes| {
-                self.model.logs.of_topic(topic).any(|log| self.written(log).next().is_some())
-            };
-            let topic = first.topics.intersection(&second.topics).find(is_written)?;
-            let share = |member: &Member| {
-                let (at, partitions) = member.assignment_at(end)?;
-                let names = Vec::from_iter(
-                    partitions.iter().filter(|partition| partition.topic == *topic).map(ToString::to_string),
-                );
-                Some((*at, if names.is_empty() { "nothing".to_owned() } else { List(&names).to_string() }))
-            };
-            let ((_, own), (at, other)) = (share(first)?, share(second)?);
-            let (one, two, is_earlier) = (first.client(), second.client(), !self.is_in_test(first.joined));
-            let two_name = if one == two { "another consumer with the same client.id" } else { two };
-            let origin = if is_earlier { " from an earlier test" } else { "" };
-            let finding = note(
-                FindingKind::GroupShared,
-                at,
-                &format!(
-                    "{one}{origin} shares group {group} with {two_name}, so each record of {topic} goes to only one of them"
-                ),
-                &format!(
-                    "the group assigned {own} to {one}, and {other} to {}",
-                    if one == two { "the other" } else { two }
-                ),
-                Some(Fix::OwnGroup),
-            );
-            // The instances of one application are meant to share a group.
-            let rank = if is_earlier && self.is_in_test(second.joined) { Rank::Possible } else { Rank::Weak };
-            Some((rank, Finding { topic: Some(topic.to_string()), ..finding.with_client(two) }))
-        };
-        let (first, others) = members.split_first()?;
-        let pairs =
-            others.iter().map(|second| (*first, *second)).chain(others.windows(2).map(|it| (it[0], it[1])));
-        pairs.filter_map(diagnose).min_by_key(|(rank, _)| *rank)
     }
 }

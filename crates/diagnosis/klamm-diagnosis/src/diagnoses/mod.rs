@@ -1,50 +1,42 @@
-//! Diagnoses: possible causes of a failed test.
+//! Diagnoses: what a failed test needs in addition to its findings.
 //!
-//! Healthy runs have much of the same evidence, so a diagnosis is only a note, and is shown only
-//! with a failure. The broker cannot know what a test expected, and therefore ranks them.
+//! `rejections.rs`, `facts.rs` and `stalls.rs` state what was observed. The other modules guess.
+//! Healthy runs have much of the same evidence, and the broker cannot know what a test expected, so
+//! the guesses are ranked and a failure shows only the best.
 
-mod attempts;
 mod clients;
 mod commits;
 mod facts;
 mod joins;
 mod leftovers;
-mod obstacles;
 mod partitions;
 mod reads;
 mod rejections;
 mod shares;
-mod static_members;
+mod stalls;
 mod stops;
 mod topics;
 
 use std::time::Duration;
 
-use klamm_common::{TraceEvent, TraceKind};
+use klamm_history::{Member, Moment};
 use klamm_sorted::DynSort as _;
-use klamm_wire::{Response, StrBytes};
+use klamm_wire::StrBytes;
 use klamm_world::World;
 
-use self::attempts::Attempts;
-use self::clients::Clients;
-use self::partitions::MissingPartitions;
-use self::reads::Fetches;
-use self::rejections::Rejections;
-use self::shares::Shares;
-use self::static_members::StaticMembers;
-use self::stops::Senders;
+pub(crate) use self::clients::Clients;
+pub(crate) use self::rejections::Rejections;
+pub(crate) use self::shares::Shares;
 use crate::consumers::{Consumers, Read};
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
 use crate::logs::{Entry, LogId};
 use crate::observer::Model;
 use crate::producers::Producers;
-use klamm_history::Moment;
-use klamm_history::{Member, Sent};
 
 /// How well something explains a failure, from the best.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Rank {
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rank {
     /// A delivery guarantee is broken.
     Broken,
     /// Another error or warning.
@@ -53,12 +45,11 @@ enum Rank {
     Rejected,
     /// A consumer did not get records that were there, for a known reason.
     Likely,
-    /// Tests often fail like this, but also pass. From here on, the facts are printed first.
+    /// Tests often fail like this, but also pass.
     Possible,
-    /// Most runs with this evidence are healthy, so its message must be a plain fact.
+    /// Most runs with this note are healthy.
+    #[default]
     Weak,
-    /// Like `Weak`, and omitted if there is a better candidate than that.
-    LastResort,
     Configuration,
 }
 
@@ -87,13 +78,10 @@ fn leads_to(cause: &Finding, effect: &Finding) -> bool {
     let is_same_group = cause.group == effect.group;
     let is_same_partition = cause.topic == effect.topic && cause.partition == effect.partition;
     match (cause.kind, effect.kind) {
-        (Kind::CommittedBeforeAck, Kind::RecordNotRetried) => cause.client == effect.client,
-        (Kind::RequestRejected, Kind::RecordNotRetried) => cause.client == effect.client && is_same_partition,
+        (Kind::CommittedBeforeAck | Kind::RequestRejected, Kind::RecordNotRetried)
+        | (Kind::ProducerStopped, Kind::TransactionLeftOpen) => cause.client == effect.client,
         (Kind::RecordsExpired, Kind::RecordsSkipped) => is_same_partition,
-        (Kind::CommitTooLow, Kind::RecordsRedelivered | Kind::LagLeft) => {
-            is_same_group && is_same_partition && !cause.fix.is_empty()
-        }
-        (Kind::ProducerStopped, Kind::TransactionLeftOpen) => cause.client == effect.client,
+        (Kind::CommitTooLow, Kind::RecordsRedelivered | Kind::LagLeft) => is_same_group && is_same_partition,
         // The fault is the cause of an injected eviction, and the reaction to it matters.
         (
             Kind::PollIntervalExceeded | Kind::MemberEvicted,
@@ -123,92 +111,23 @@ fn between(from: Moment, to: Moment) -> Duration {
     to.time.since(from.time)
 }
 
-/// What only the diagnoses need to know about a run.
-#[derive(Debug, Default)]
-pub(crate) struct Evidence {
-    attempts: Attempts,
-    clients: Clients,
-    rejections: Rejections,
-    fetches: Fetches,
-    missing_partitions: MissingPartitions,
-    senders: Senders,
-    shares: Shares,
-    static_members: StaticMembers,
-}
-
-impl Evidence {
-    pub(crate) fn on_instant(&mut self, model: &Model, world: &World) {
-        self.clients.on_instant(model, world);
-    }
-
-    pub(crate) const fn on_simulated_client(&mut self) {
-        self.clients.has_simulated = true;
-    }
-
-    pub(crate) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
-        self.attempts.on_request(model, world, sent);
-        self.clients.on_request(model, sent);
-        self.static_members.on_request(sent);
-        self.fetches.on_request(sent);
-        self.missing_partitions.on_request(model, world, sent);
-        self.senders.observe(sent, model.now());
-    }
-
-    /// Observes the end of a request, with the response that the client received, if any.
-    pub(crate) fn on_outcome(
-        &mut self,
-        model: &Model,
-        world: &World,
-        sent: &Sent,
-        response: Option<&Response>,
-    ) {
-        self.senders.observe(sent, model.now());
-        self.attempts.on_outcome(model, world, sent, response);
-        self.static_members.on_outcome(model, sent, response);
-        let Some(response) = response else { return };
-        self.clients.on_response(sent, response);
-        self.rejections.on_response(model, world, sent, response);
-        self.fetches.on_response(model, world, sent, response);
-    }
-
-    pub(crate) fn on_event(&mut self, model: &Model, event: &TraceEvent) {
-        match &event.kind {
-            TraceKind::Group(event) => self.static_members.on_event(model, event),
-            TraceKind::Share(event) => self.shares.on_event(model, event),
-            kind => {
-                self.clients.on_event(model, kind);
-                self.rejections.on_event(kind);
-            }
-        }
-    }
-
-    /// Combines the evidence with the consumers' progress, for the test that is running.
-    pub(crate) fn examine<'a>(
-        &'a self,
-        model: &'a Model,
-        producers: &'a Producers,
-        consumers: &'a Consumers,
-    ) -> Case<'a> {
-        Case { model, evidence: self, producers, consumers, reads: consumers.reads(model) }
-    }
-}
-
 /// Everything that is known about a test.
 pub(crate) struct Case<'a> {
-    model: &'a Model,
-    evidence: &'a Evidence,
-    producers: &'a Producers,
-    consumers: &'a Consumers,
-    reads: Vec<Read<'a>>,
+    pub(crate) model: &'a Model,
+    pub(crate) producers: &'a Producers,
+    pub(crate) consumers: &'a Consumers,
+    pub(crate) reads: Vec<Read<'a>>,
+    pub(crate) clients: &'a Clients,
+    pub(crate) rejections: &'a Rejections,
+    pub(crate) shares: &'a Shares,
 }
 
 impl<'a> Case<'a> {
-    /// Returns `findings` and the diagnoses in the order of their rank, and facts about the run if
-    /// none of them is a good explanation.
-    pub(crate) fn explain(&self, findings: &[Finding]) -> (Vec<Finding>, Vec<String>) {
-        let mut ranked = self.connection_diagnoses();
-        ranked.extend(self.rejection_diagnoses());
-        ranked.extend(self.static_member_diagnoses());
+    /// Returns `findings` and the diagnoses in the order of their rank, and the facts. Explains the
+    /// findings about clients that are stuck in `world`.
+    pub(crate) fn explain(&self, world: &World, findings: &mut [Finding]) -> (Vec<Finding>, Vec<String>) {
+        let mut ranked = self.rejection_diagnoses(world, findings);
+        ranked.extend(self.connection_diagnoses());
         let premature = self.producers.premature_commits(self.model, &self.reads);
         ranked.extend(premature.into_iter().map(|finding| (Rank::Likely, finding)));
         ranked.extend(self.read_diagnoses());
@@ -217,7 +136,8 @@ impl<'a> Case<'a> {
         ranked.extend(self.join_diagnoses(findings));
         ranked.extend(self.topic_diagnoses());
         ranked.extend(self.partition_diagnoses());
-        ranked.extend(self.waste_diagnoses());
+        let diagnoses = ranked.iter_mut().map(|(_, diagnosis)| diagnosis);
+        let stalls = self.explain_stalls(world, &mut Vec::from_iter(diagnoses.chain(&mut *findings)));
         let is_repeated = |finding: &Finding| {
             ranked.iter().any(|(_, diagnosis)| {
                 let is_same_kind = finding.kind == diagnosis.kind
@@ -231,16 +151,9 @@ impl<'a> Case<'a> {
         let others = Vec::from_iter(findings.iter().filter(|finding| !is_repeated(finding)).cloned());
         ranked.extend(others.into_iter().map(|finding| (Rank::of(&finding), finding)));
         sort(&mut ranked);
-        let best = ranked.first().map_or(Rank::Configuration, |(rank, _)| *rank);
-        ranked.retain(|(rank, _)| *rank != Rank::LastResort || best >= Rank::Weak);
-        let facts = if best >= Rank::Possible { self.facts() } else { Vec::new() };
-        let diagnoses =
-            ranked.into_iter().map(|(rank, finding)| Finding { is_weak: rank >= Rank::Weak, ..finding });
-        (diagnoses.collect(), facts)
-    }
-
-    pub(crate) fn reads(&self) -> &[Read<'a>] {
-        &self.reads
+        let mut facts = self.facts();
+        facts.extend(stalls.iter().map(|sentence| format!("why: {sentence}")));
+        (ranked.into_iter().map(|(rank, finding)| Finding { rank, ..finding }).collect(), facts)
     }
 
     /// Iterates over the consumers that a group has had, in the order in which they joined.
@@ -255,15 +168,10 @@ impl<'a> Case<'a> {
         history.groups().flat_map(|(id, group)| group.consumers(history).map(move |member| (id, member)))
     }
 
-    /// Returns the consumer of a group that has last joined with a `client.id`.
-    fn latest_member(&self, group: &StrBytes, client: &StrBytes) -> Option<&'a Member> {
-        self.members_of(group).rfind(|member| member.client() == client)
-    }
-
     /// Returns `true` if any consumer has received a record in this test.
     fn has_deliveries(&self) -> bool {
         self.reads.iter().any(|read| read.last_delivery.is_some_and(|at| self.is_in_test(at)))
-            || self.evidence.shares.has_delivered_since(self.model.test_start)
+            || self.shares.has_delivered_since(self.model.test_start)
     }
 
     fn topic_of(&self, log: LogId) -> &'a StrBytes {

@@ -2,25 +2,21 @@
 
 use std::time::Duration;
 
+use klamm_common::WaitReason;
 use klamm_common::trace::phrases::seconds;
 use klamm_sorted::SortedMap;
-use klamm_wire::{BatchIter, Request, Response, StrBytes};
-use klamm_world::World;
+use klamm_wire::{ApiKey, Compression};
 
 use super::{Case, Diagnosis, Rank, Reader, between, consumer, note};
-use crate::cause::Cause;
-use crate::consumers::{Read, failing_record};
+use crate::cause::{Cause, codec_clause};
+use crate::consumers::Read;
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
 use crate::library::Library;
-use crate::logs::{Entry, LogId};
-use crate::observer::{Model, partition_of};
+use crate::logs::{Entry, EntryId, LogId};
 use crate::text::{count, offsets};
 use klamm_history::Moment;
-use klamm_history::Sent;
 
-/// The isolation level `read_committed`.
-const READ_COMMITTED: i8 = 1;
 /// The time within which a running consumer fetches the records that are available.
 pub(super) const FETCH_TIME: Duration = Duration::from_secs(2);
 
@@ -34,77 +30,6 @@ pub(super) struct Statement {
     pub(super) fix: Option<Fix>,
 }
 
-/// The latest Fetch request of a client that waits for more than one byte.
-#[derive(Debug)]
-struct Minimum {
-    bytes: i32,
-    max_wait: Duration,
-    sent: Moment,
-}
-
-/// A `read_committed` fetch that an open transaction holds back.
-#[derive(Debug)]
-struct Blocked {
-    last_stable_offset: i64,
-    since: Moment,
-    released: Option<Moment>,
-}
-
-/// The settings and results of each client's Fetch requests.
-#[derive(Debug, Default)]
-pub(super) struct Fetches {
-    minimums: SortedMap<StrBytes, Minimum>,
-    blocked: SortedMap<(StrBytes, LogId), Blocked>,
-    transactional_ids: SortedMap<i64, StrBytes>,
-}
-
-impl Fetches {
-    pub(super) fn on_request(&mut self, sent: &Sent) {
-        match &sent.request {
-            Request::Fetch(request) if request.min_bytes > 1 => {
-                let max_wait = Duration::from_millis(request.max_wait_ms.unsigned_abs().into());
-                let minimum = Minimum { bytes: request.min_bytes, max_wait, sent: sent.at };
-                self.minimums.insert(sent.client.clone(), minimum);
-            }
-            Request::Produce(request) => {
-                let mut records = request
-                    .topic_data
-                    .iter()
-                    .flat_map(|it| &it.partition_data)
-                    .filter_map(|it| it.records.clone());
-                if let Some(id) = &request.transactional_id
-                    && let Some(Ok(batch)) = records.next().and_then(|records| BatchIter::new(records).next())
-                {
-                    self.transactional_ids.insert(batch.header.producer_id, id.0.clone());
-                }
-            }
-            _ => {}
-        }
-    }
-
-    pub(super) fn on_response(&mut self, model: &Model, world: &World, sent: &Sent, response: &Response) {
-        let (Request::Fetch(request), Response::Fetch(response)) = (&sent.request, response) else { return };
-        for topic in response.topics.iter().filter(|_| request.isolation_level == READ_COMMITTED) {
-            for data in topic.partitions.iter().filter(|data| data.last_stable_offset >= 0) {
-                let partition = partition_of(world, &topic.topic, topic.topic_id, data.partition);
-                let Some(key) = model.logs.find(&partition).map(|log| (sent.client.clone(), log)) else {
-                    continue;
-                };
-                let last_stable_offset = data.last_stable_offset;
-                match self.blocked.get_mut(&key) {
-                    Some(blocked) if blocked.last_stable_offset == last_stable_offset => {}
-                    _ if last_stable_offset < data.high_watermark => {
-                        self.blocked
-                            .insert(key, Blocked { last_stable_offset, since: model.now(), released: None });
-                    }
-                    Some(blocked) => drop(blocked.released.get_or_insert_with(|| model.now())),
-                    None => {}
-                }
-            }
-        }
-    }
-}
-
 impl<'a> Case<'a> {
     pub(super) fn read_diagnoses(&self) -> Vec<Diagnosis> {
         let current = self.reads.iter().filter(|read| self.is_in_test(self.end_of(read)));
@@ -115,11 +40,9 @@ impl<'a> Case<'a> {
                 .or_else(|| self.consumer_stopped(read))
                 .or_else(|| self.stopped_at_record(read))
                 .or_else(|| self.commit_moved_back(read))
-                .or_else(|| self.commit_too_low(read).filter(|(rank, _)| *rank == Rank::Likely))
+                .or_else(|| self.commit_too_low(read))
                 .or_else(|| self.leftover_records(read))
                 .or_else(|| self.leftover_offset(read))
-                .or_else(|| self.commit_too_low(read))
-                .or_else(|| self.closed_early(read))
                 .or_else(|| self.not_committed(read))
         };
         current.filter_map(diagnose).collect()
@@ -150,22 +73,17 @@ impl<'a> Case<'a> {
                 if self.reads_of(Reader::Group(group), log).any(is_explained) {
                     continue;
                 }
-                let may_be_unreachable = model.has_faults();
-                let obstacle = self.obstacle(member.client(), Some(group), log, at);
-                let fix = (!may_be_unreachable).then_some(Fix::ResumeOrKeepPolling);
                 let message = format!(
                     "{} has not fetched {}",
                     consumer(member.client(), Some(group)),
                     self.describe(log, &records)
                 );
                 let finding =
-                    Finding::new(FindingKind::PartitionNotFetched, Severity::Note, at, &message, fix);
-                let finding = match obstacle {
-                    Some(obstacle) => obstacle.explain(model, finding),
-                    None => finding.with_cause(Cause::NotFetched { may_be_unreachable }, None),
-                };
-                let finding =
-                    finding.with_client(member.client()).with_group(Some(group)).with_partition(partition);
+                    Finding::new(FindingKind::PartitionNotFetched, Severity::Note, at, &message, None)
+                        .with_cause(Cause::NotFetched { may_be_unreachable: model.has_faults() }, None)
+                        .with_client(member.client())
+                        .with_group(Some(group))
+                        .with_partition(partition);
                 findings.insert((group, log), finding.with_records(&records, &model.schemas));
             }
         }
@@ -204,64 +122,66 @@ impl<'a> Case<'a> {
             .with_records(records, &self.model.schemas)
     }
 
+    /// Like [`Case::about`], for a cause in any one of the records. An excerpt would blame the first.
+    pub(super) fn about_one_of(&self, read: &Read<'_>, records: &[&Entry], statement: Statement) -> Finding {
+        let finding = self.about(read, records, statement);
+        Finding { record: finding.record.clone().filter(|_| records.len() == 1), ..finding }
+    }
+
+    /// Finds a `read_committed` consumer whose partition had an open transaction when it stopped.
     fn blocked(&self, read: &Read<'_>) -> Option<Diagnosis> {
-        let (Fetches { blocked, transactional_ids, .. }, end) = (&self.evidence.fetches, self.end_of(read));
-        let blocked = blocked.get(&(read.client.clone(), read.log))?;
-        if blocked.released.is_some_and(|at| at < end) {
-            return None;
-        }
-        // The test's teardown may have aborted them.
-        let records = self.model.logs.appended(read.log, blocked.last_stable_offset);
-        let records = Vec::from_iter(records.filter(|record| record.appended < end));
-        let id = transactional_ids.get(&records.first()?.producer_id);
-        let owner = id.map(|id| format!(" of {id}")).unwrap_or_default();
+        let mut connections = read.connections.iter().filter_map(|id| self.model.history.connection(*id));
+        connections.find(|connection| connection.reads_committed)?;
+        // The test's teardown may have ended the transaction since.
+        let end = self.end_of(read);
+        let is_open = |record: &&Entry| {
+            self.producers.transactional_id(record.producer_id).is_some()
+                && record.decided.is_none_or(|at| at > end)
+        };
+        let records = self.model.logs.appended(read.log, read.committed_offset());
+        let records = records.filter(|record| record.readable.is_some_and(|at| at < end));
+        let records = Vec::from_iter(records.skip_while(|record| !is_open(record)));
+        let first = records.first()?;
+        let id = self.producers.transactional_id(first.producer_id)?;
+        let described = self.describe(read.log, &records);
         let statement = Statement {
             kind: FindingKind::BlockedByTransaction,
-            at: blocked.since,
-            predicate: format!(
-                "could not read {}, because a transaction{owner} was open",
-                self.describe(read.log, &records)
-            ),
-            cause: format!(
-                "with read_committed, it waits at the last stable offset, {}",
-                blocked.last_stable_offset
-            ),
+            at: first.readable?.max(read.started),
+            predicate: format!("could not read {described}, because a transaction of {id} was open"),
+            cause: format!("with read_committed, it waits at the last stable offset, {}", first.offset),
             // After a fault, the producer may be trying to commit.
             fix: (!self.model.has_faults()).then_some(Fix::CommitTransactionFirst),
         };
         let finding = self.about(read, &records, statement);
-        Some((Rank::Likely, Finding { transactional_id: id.map(ToString::to_string), ..finding }))
+        Some((Rank::Likely, Finding { transactional_id: Some(id.to_string()), ..finding }))
     }
 
+    /// Finds the uncommitted records for which a broker has held a fetch because of `fetch.min.bytes`.
     fn held(&self, read: &Read<'_>) -> Option<Diagnosis> {
-        let Minimum { bytes, max_wait, sent } = self.evidence.fetches.minimums.get(read.client)?;
         let (logs, end) = (&self.model.logs, self.end_of(read));
-        let mut records = self.unreceived(Reader::of(read), read.log, end);
-        let is_fetching = between(*sent, end) <= *max_wait + FETCH_TIME;
-        let mut predicate = format!("did not receive {}", self.describe(read.log, &records));
-        if records.is_empty() || !is_fetching {
-            // The application can give up while its consumer stays until the fetch returns.
-            let mut late = Vec::new();
-            let mut longest = Duration::ZERO;
-            for (&id, received) in read.delivered {
-                let wait = between(logs[id].readable?.max(read.started), received.first);
-                let was_held =
-                    FETCH_TIME <= wait && wait <= *max_wait + FETCH_TIME && *max_wait >= FETCH_TIME;
-                if was_held && logs[id].offset >= read.committed_offset() && self.is_in_test(received.first) {
-                    late.push(id);
-                    longest = longest.max(wait);
-                }
-            }
-            records = logs.sorted(late);
-            predicate = format!("waited {} for {}", seconds(longest), self.describe(read.log, &records));
-        }
+        let connection = self.model.history.connection(*read.connections.last()?)?;
+        let WaitReason::Records { min_bytes: min_bytes @ 2.. } = connection.wait.as_ref()?.reason else {
+            return None;
+        };
+        let requests = connection.finished().chain(connection.pending());
+        let max_wait = requests.filter(|request| request.api == ApiKey::Fetch).last()?.max_wait;
+        // The application can give up while its consumer stays until the fetch returns.
+        let is_held = |id: &EntryId| {
+            let received = read.delivered.get(id).map(|received| received.first);
+            let wait = logs[*id].readable.map(|at| between(at.max(read.started), received.unwrap_or(end)));
+            let shortest = if received.is_some() { FETCH_TIME } else { Duration::ZERO };
+            wait.is_some_and(|wait| shortest < wait && wait <= max_wait + FETCH_TIME)
+        };
+        let start = read.committed_offset().max(read.uncommitted_start.map_or(0, |(offset, _)| offset));
+        let records = logs.sorted(logs.surviving(read.log, start..i64::MAX).filter(is_held));
+        let described = self.describe(read.log, &records);
         let statement = Statement {
             kind: FindingKind::FetchHeld,
-            at: records.first()?.readable?,
-            predicate: format!("{predicate}, because its fetch.min.bytes is {bytes}"),
+            at: records.first().filter(|_| max_wait >= FETCH_TIME)?.readable?,
+            predicate: format!("waited for {described}, because its fetch.min.bytes is {min_bytes}"),
             cause: format!(
                 "the broker holds a fetch until it has that many bytes, for up to {}",
-                seconds(*max_wait)
+                seconds(max_wait)
             ),
             fix: Some(Fix::FetchMinBytes),
         };
@@ -301,7 +221,7 @@ impl<'a> Case<'a> {
         let wait = Some(between(received, self.end_of(read))).filter(|wait| *wait >= FETCH_TIME)?;
         let records = self.uncommitted(read);
         records.first()?;
-        let (codec, fix) = failing_record(read.doubtful_codec);
+        let codec = codec_clause(read.doubtful_codec.map(Compression::name));
         let has_sent_commit =
             read.ineffective_commit.is_some() || read.committed.is_some_and(|(_, at)| at > received);
         let omission = if has_sent_commit { "did not fetch" } else { "neither fetched nor committed" };
@@ -316,18 +236,14 @@ impl<'a> Case<'a> {
             cause: format!(
                 "possibly it cannot deserialize or handle a record, its handler is slow, or it has stopped polling{codec}"
             ),
-            // Without a codec, the causes are too different for one fix.
-            fix: read.doubtful_codec.map(|_| fix),
+            fix: None,
         };
-        let finding = self.about(read, &records, statement);
-        if let Some(obstacle) = self.obstacle(read.client, read.group, read.log, received) {
-            return Some((Rank::Likely, obstacle.explain(self.model, finding)));
-        }
+        let finding = self.about_one_of(read, &records, statement);
         // The Python clients fetch only when the application wants more records, and it may have
         // all.
         let may_be_done = self.model.library(read.client) == Library::Python
             && read.doubtful_codec.is_none()
             && self.unreceived(Reader::of(read), read.log, self.end_of(read)).is_empty();
-        Some((if may_be_done { Rank::Weak } else { Rank::Likely }, finding))
+        (!may_be_done).then_some((Rank::Likely, finding))
     }
 }

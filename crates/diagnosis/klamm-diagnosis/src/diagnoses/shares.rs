@@ -29,7 +29,6 @@ struct SharedRecord {
     state: State,
     deliveries: i16,
     changed: Moment,
-    was_released_by_consumer: bool,
     has_lock_expired: bool,
 }
 
@@ -45,10 +44,10 @@ struct SharePartition {
 
 /// The progress of all share groups.
 #[derive(Debug, Default)]
-pub(super) struct Shares(SortedMap<(StrBytes, LogId), SharePartition>);
+pub(crate) struct Shares(SortedMap<(StrBytes, LogId), SharePartition>);
 
 impl Shares {
-    pub(super) fn on_event(&mut self, model: &Model, event: &ShareEvent) {
+    pub(crate) fn on_event(&mut self, model: &Model, event: &ShareEvent) {
         let Some(log) = event.partition().and_then(|partition| model.logs.find(partition)) else { return };
         let (group, offsets, state, deliveries, cause) = match event {
             ShareEvent::SharePartitionLoaded { group, start_offset, .. } => {
@@ -81,19 +80,11 @@ impl Shares {
                 state,
                 deliveries,
                 changed: model.now(),
-                was_released_by_consumer: (state == State::Released
-                    && cause == Some(ShareRecordCause::Acknowledged))
-                    || previous.is_some_and(|record| record.was_released_by_consumer),
                 has_lock_expired: cause == Some(ShareRecordCause::LockTimedOut)
                     || previous.is_some_and(|record| record.has_lock_expired),
             };
             partition.records.insert(id, record);
         }
-    }
-
-    /// Returns `true` if a share group reads a partition.
-    pub(super) fn reads(&self, log: LogId) -> bool {
-        self.0.keys().any(|(_, of)| *of == log)
     }
 
     /// Returns `true` if a share group has acquired records of a partition.
@@ -114,12 +105,11 @@ impl Shares {
 impl Case<'_> {
     pub(super) fn share_diagnoses(&self) -> Vec<Diagnosis> {
         let mut diagnoses = Vec::new();
-        for ((group, log), partition) in &self.evidence.shares.0 {
+        for ((group, log), partition) in &self.shares.0 {
             let found = [
                 self.started_after_records(group, *log, partition),
                 self.expired_locks(group, *log, partition),
                 self.archived(group, *log, partition),
-                self.released(group, *log, partition),
             ];
             for (rank, finding) in found.into_iter().flatten() {
                 diagnoses.push((rank, finding.with_group(Some(group))));
@@ -164,14 +154,10 @@ impl Case<'_> {
             "share group {group} skipped {}, because it started at offset {start}",
             self.describe_entries(log, &ids)
         );
-        let finding = if partition.started_at_end {
-            let cause =
-                "that was the latest offset, at which share.auto.offset.reset starts a group by default";
-            note(FindingKind::RecordsSkipped, partition.started, &message, cause, Some(Fix::ShareEarliest))
-        } else {
-            let cause = "share.auto.offset.reset or an admin client chose that offset";
-            note(FindingKind::RecordsSkipped, partition.started, &message, cause, None)
-        };
+        let cause =
+            "share.auto.offset.reset, which is latest by default, or an admin client chose that offset";
+        let fix = partition.started_at_end.then_some(Fix::ShareEarliest);
+        let finding = note(FindingKind::RecordsSkipped, partition.started, &message, cause, fix);
         Some((Rank::Likely, self.with_entries(finding, log, &ids)))
     }
 
@@ -188,48 +174,23 @@ impl Case<'_> {
     }
 
     fn archived(&self, group: &StrBytes, log: LogId, partition: &SharePartition) -> Option<Diagnosis> {
-        let (ids, first) = self.shared_records(partition, |record| record.state == State::Archived)?;
-        let records = self.describe_entries(log, &ids);
-        let (rank, message, cause) = match first.deliveries {
-            ..=1 => (
-                Rank::Weak,
-                format!("share group {group} archived {records} after one delivery"),
-                "a consumer rejected them, and an archived record is not delivered again",
-            ),
-            deliveries => (
-                Rank::Likely,
-                format!("share group {group} archived {records} after {deliveries} deliveries"),
-                "they reached the delivery limit, or a consumer rejected them; an archived record is not delivered again",
-            ),
-        };
-        let finding = note(FindingKind::RecordsArchived, first.changed, &message, cause, None);
-        Some((rank, self.with_entries(finding, log, &ids)))
-    }
-
-    fn released(&self, group: &StrBytes, log: LogId, partition: &SharePartition) -> Option<Diagnosis> {
-        let is_released = |record: &SharedRecord| {
-            let is_explained = record.has_lock_expired || record.state == State::Archived;
-            !is_explained && (record.state == State::Released || record.deliveries > 1)
-        };
-        let (ids, first) = self.shared_records(partition, is_released)?;
-        let how = if first.was_released_by_consumer {
-            "a consumer released"
-        } else {
-            "a consumer did not acknowledge"
-        };
+        // A consumer that rejects a record at its first delivery means to.
+        let is_given_up = |record: &SharedRecord| record.state == State::Archived && record.deliveries > 1;
+        let (ids, first) = self.shared_records(partition, is_given_up)?;
+        let (records, deliveries) = (self.describe_entries(log, &ids), first.deliveries);
         let finding = note(
-            FindingKind::RecordsReleased,
+            FindingKind::RecordsArchived,
             first.changed,
-            &format!("in share group {group}, {how} {}", self.describe_entries(log, &ids)),
-            "the group delivers such records again, possibly to another consumer and after later records",
+            &format!("share group {group} archived {records} after {deliveries} deliveries"),
+            "they reached the delivery limit, or a consumer rejected them; an archived record is not delivered again",
             None,
         );
-        Some((Rank::Weak, self.with_entries(finding, log, &ids)))
+        Some((Rank::Likely, self.with_entries(finding, log, &ids)))
     }
 
     /// Returns the progress of each share group in each topic.
     pub(super) fn share_group_facts(&self) -> Vec<String> {
-        let (logs, shares) = (&self.model.logs, &self.evidence.shares.0);
+        let (logs, shares) = (&self.model.logs, &self.shares.0);
         let mut subjects = SortedSet::new();
         for ((group, log), partition) in shares {
             if self.is_in_test(partition.started) || self.shared_records(partition, |_| true).is_some() {
@@ -240,11 +201,8 @@ impl Case<'_> {
         for (group, topic) in subjects {
             let total = logs.of_topic(topic).map(|log| logs.surviving(log, 0..i64::MAX).count()).sum();
             let partitions = logs.of_topic(topic).filter_map(|log| shares.get(&(group.clone(), log)));
-            let states: Vec<_> = partitions
-                .flat_map(|partition| partition.records.values())
-                .map(|record| record.state)
-                .collect();
-            let in_state = |wanted: State| states.iter().filter(|state| **state == wanted).count();
+            let records = Vec::from_iter(partitions.flat_map(|partition| partition.records.values()));
+            let in_state = |wanted: State| records.iter().filter(|record| record.state == wanted).count();
             let mut fact = format!(
                 "share group {group} accepted {} of the {} in {topic}",
                 in_state(State::Accepted),
@@ -256,6 +214,10 @@ impl Case<'_> {
                 if in_state(state) > 0 {
                     fact += &format!(", {verb} {}", in_state(state));
                 }
+            }
+            let repeated = records.iter().filter(|record| record.deliveries > 1).count();
+            if repeated > 0 {
+                fact += &format!(", received {repeated} more than once");
             }
             facts.push(fact);
         }

@@ -5,12 +5,13 @@
 //! else those with the same key, or else any of them. It is committed only if all of those are.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
+use super::Producers;
 use super::findings::Unwritten;
-use super::{Attempt, Producers};
 use crate::cause::{Cause, FailedAttempt};
 use crate::consumers::{AcceptedCommit, Read};
 use crate::finding::{Finding, FindingKind, Severity};
@@ -31,6 +32,8 @@ enum Link {
 
 /// The maximum time between the disconnects of two clients in one process, in milliseconds.
 const SAME_EXIT_MS: u64 = 200;
+/// The time within which a process disconnects if a failed send ends it.
+const EXIT_TIME: Duration = Duration::from_secs(1);
 
 /// A record that may be the input of a send.
 #[derive(Debug, Clone, Copy)]
@@ -47,6 +50,8 @@ pub(super) struct CommittedInput<'a> {
     group: &'a StrBytes,
     link: Link,
     sources: Vec<Source<'a>>,
+    /// Whether the application may have stored the output before its commit, as in an outbox.
+    may_be_stored: bool,
     pub(super) fix: Option<Fix>,
 }
 
@@ -138,12 +143,20 @@ impl Producers {
         // A record from a retry topic has several sources, of which only the last one shows that.
         let has_waited =
             sources.iter().any(|source| source.commit.is_some_and(|commit| commit.at > attempt.ended));
+        // An outbox commits before it sends, by design. If its process has outlived the failure, it
+        // could have sent the record again.
+        let is_committed_first =
+            sources.iter().all(|source| source.commit.is_some_and(|commit| commit.at < output.first_sent));
+        let exit = model.history.closed_by_client(attempt.connection).unwrap_or_else(|| model.now());
+        let may_be_stored =
+            is_committed_first && output.is_final() && exit.time.since(attempt.ended.time) >= EXIT_TIME;
         let fix = match output.fix() {
             Some(fix) if has_waited && output.is_final() => Some(fix),
+            fix if may_be_stored || link == Link::Client => fix,
             _ if is_managed_by_streams(&attempt.client) => None,
             _ => Some(model.library(consumer).commit_after_sends()),
         };
-        Some(CommittedInput { group, link, sources, fix })
+        Some(CommittedInput { group, link, sources, may_be_stored, fix })
     }
 
     /// Returns `true` if the client later wrote the value elsewhere, as to a dead-letter topic.
@@ -165,15 +178,11 @@ impl Producers {
         let records = super::retries::link(&self.attempts);
         let outputs = self.unwritten(model, &records);
         for output in outputs.iter().filter(|output| output.last.attempt.ended >= model.test_start) {
-            let Some(input) = self.committed_input(model, reads, output) else { continue };
-            let mut sources = input.sources.clone();
-            if input.link == Link::Value {
-                let is_first_of_group = premature.keys().all(|(group, _)| *group != input.group);
-                if is_first_of_group {
-                    sources.extend(self.never_copied(model, reads, &input, output.last.attempt));
-                }
-            }
-            for source in sources {
+            let Some(input) = self.committed_input(model, reads, output).filter(|it| !it.may_be_stored)
+            else {
+                continue;
+            };
+            for source in &input.sources {
                 let Some(commit) = source.commit else { continue };
                 let (link, fix, records) = (input.link, input.fix, SortedSet::new());
                 let entry = premature.entry((input.group, source.read.log));
@@ -185,42 +194,6 @@ impl Producers {
             }
         }
         premature.iter().map(|((group, log), commit)| commit.finding(model, group, *log)).collect()
-    }
-
-    /// Returns the further committed records of an application that copies values, whose copies
-    /// were never acknowledged. Its producer may have held them behind the failed ones.
-    fn never_copied<'a>(
-        &self,
-        model: &Model,
-        reads: &'a [Read<'a>],
-        input: &CommittedInput<'_>,
-        failed: &Attempt,
-    ) -> Vec<Source<'a>> {
-        let mut copied = SortedSet::new();
-        for attempt in
-            self.attempts.iter().filter(|other| other.client == failed.client && other.has_succeeded())
-        {
-            if attempt.partition.topic == failed.partition.topic {
-                copied.extend(attempt.records.iter().map(|record| record.value));
-            }
-        }
-        let first = input.sources[0];
-        let since = first.read.delivered[&first.id].first;
-        let Some(exit) = model.history.closed_by_client(failed.connection) else { return Vec::new() };
-        let topic = &model.logs[first.read.log].partition.topic;
-        let mut sources = Vec::new();
-        for read in reads {
-            if read.group != Some(input.group) || model.logs[read.log].partition.topic != *topic {
-                continue;
-            }
-            for (&id, received) in read.delivered {
-                let is_held = since <= received.first && received.last < exit;
-                if is_held && model.logs[id].survives() && !copied.contains(&model.logs[id].content.value) {
-                    sources.push(Source { read, id, commit: passing_commit(model, reads, read, id) });
-                }
-            }
-        }
-        sources
     }
 }
 

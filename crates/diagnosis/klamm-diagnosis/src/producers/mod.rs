@@ -90,12 +90,18 @@ pub(crate) struct Producers {
     attempts: Vec<Attempt>,
     /// The indexes of the attempts that a broker may still append.
     unappended: SortedMap<(TopicPartition, NodeId), Vec<usize>>,
+    transactional_ids: SortedMap<i64, StrBytes>,
 }
 
 impl Producers {
     /// Returns the attempts in the order in which they were sent.
     pub(crate) fn attempts(&self) -> &[Attempt] {
         &self.attempts
+    }
+
+    /// Returns the transactional id with which a producer id has written records.
+    pub(crate) fn transactional_id(&self, producer_id: i64) -> Option<&StrBytes> {
+        self.transactional_ids.get(&producer_id)
     }
 
     pub(crate) fn on_request(&mut self, world: &World, sent: &Sent) {
@@ -117,6 +123,9 @@ impl Producers {
                         content
                     }));
                     header.get_or_insert(batch.header);
+                }
+                if let (Some(header), Some(id)) = (&header, &request.transactional_id) {
+                    self.transactional_ids.insert(header.producer_id, id.0.clone());
                 }
                 let partition = partition_of(world, &topic.name, topic.topic_id, data.index);
                 self.unappended

@@ -10,7 +10,7 @@ use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffse
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use klamm_wire::messages::*;
-use klamm_wire::{ApiKey, ErrorCode, FrameError, Request};
+use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::fault::RequestAction;
 use klamm_world::{Command, Fault, Input};
 
@@ -93,6 +93,8 @@ fn assert_first(analysis: &Analysis, kind: FindingKind, text: &str) {
     let first = analysis.diagnoses.first().map(|it| (it.kind, it.severity));
     assert!(first == Some((kind, Severity::Note)) && explanation.contains(text), "{explanation}");
     assert_eq!(analysis.violations(&[]), None);
+    assert!(explanation.matches("guess[").count() <= 1, "{explanation}");
+    assert!(!explanation.contains("possibly") || !explanation.contains("fix:"), "{explanation}");
 }
 
 /// Returns a function that analyzes what happens from now on.
@@ -107,8 +109,9 @@ fn healthy_run_has_only_facts() {
     let analysis = consumed().0.analyze();
     assert_eq!(
         analysis.explanation(),
-        "clients: admin, checker, setup\ntopics: orders (1 partition) got 1 record\n\
-         groups: billing fetched 1 of the 1 record in orders, and committed past 1"
+        "topics: orders got 1 record\n\
+         groups: billing fetched 1 of the 1 record in orders, and committed past 1\n\
+         clients: admin, checker, setup"
     );
     assert_eq!(analysis.summary(), "");
 }
@@ -133,33 +136,17 @@ fn failed_handshakes_are_reported_once() {
 }
 
 #[test]
-fn only_a_library_with_a_version_setting_is_told_to_configure_it() {
-    let fix = |clients: &[&'static str]| {
-        let mut cluster = Harness::new();
-        let analyze = start_test(&mut cluster);
-        for id in clients {
-            let client = cluster.connect(id, 1);
-            request_metadata(&mut cluster, client, TOPIC);
-        }
-        let error = FrameError::UnsupportedVersion { key: ApiKey::Produce, version: 0, min: 3, max: 13 };
-        cluster.input(1, Input::HandshakeFailed(error.to_string().into()));
-        let mut diagnoses = analyze(&mut cluster).diagnoses.into_iter();
-        diagnoses.find(|finding| finding.kind == HandshakeFailed).unwrap().fix
-    };
-    assert!(fix(&["kafka-python-producer-1"]).starts_with("configure the client"));
-    for clients in [&[][..], &["shop"], &["shop", "kafka-python-producer-1"]] {
-        assert_eq!(fix(clients), "", "{clients:?}");
-    }
-}
-
-#[test]
 fn unknown_topic_is_reported_until_it_exists() {
     let mut cluster = Harness::new();
     let client = cluster.connect("shop", 1);
     // sarama looks up an internal topic if there is no coordinator.
     request_metadata(&mut cluster, client, "__share_group_state");
     request_metadata(&mut cluster, client, "order");
-    assert_first(&cluster.analyze(), RequestRejected, "order does not exist, but orders does");
+    assert_first(
+        &cluster.analyze(),
+        RequestRejected,
+        "request of shop for topic order failed with UNKNOWN_TOPIC",
+    );
     cluster.create_topic("order", &[1]);
     assert_eq!(cluster.analyze().diagnoses, []);
 }
@@ -176,7 +163,10 @@ fn rejected_creation_has_the_message_of_the_controller() {
     }
     let analysis = cluster.analyze();
     assert_first(&analysis, RequestRejected, "only 3 broker(s)");
-    assert!(analysis.diagnoses[1].message.ends_with("orders failed with TOPIC_ALREADY_EXISTS"));
+    assert_eq!(analysis.diagnoses.len(), 1, "{analysis}");
+    // Another topic's creation does not undo the rejection.
+    cluster.create_topic("narrow", &[1]);
+    assert_first(&cluster.analyze(), RequestRejected, "only 3 broker(s)");
 }
 
 #[test]
@@ -248,6 +238,8 @@ fn consumer_that_stops_at_a_record_differs_from_one_that_does_not_commit() {
     cluster.advance(7_000);
     assert_first(&cluster.analyze(), ConsumerStuck, "cannot deserialize");
     cluster.fetch(reader, 1);
+    assert!(cluster.analyze().explanation().contains("committed past 0"));
+    cluster.commit(&member, 0);
     assert_first(&cluster.analyze(), NotCommitted, "has not committed");
 }
 
@@ -297,11 +289,11 @@ fn consumer_of_an_empty_topic_is_pointed_to_a_silent_producer_or_an_unread_topic
     cluster.create_topic("order", &[1]);
     subscribe(&mut cluster, "billing", "order", &[0]);
     assert_first(&cluster.analyze(), TopicEmpty, "has other bootstrap servers");
+    cluster.fill(&["tea"]);
+    assert_first(&cluster.analyze(), TopicNotRead, "no consumer read orders, so possibly one of the names");
     let shop = cluster.connect("shop", 1);
     request_metadata(&mut cluster, shop, "order");
     assert_first(&cluster.analyze(), TopicEmpty, "possibly it did not flush");
-    cluster.fill(&["tea"]);
-    assert_first(&cluster.analyze(), TopicNotRead, "misspelled, or the application that links");
 }
 
 #[test]
@@ -398,9 +390,7 @@ fn producer_that_is_killed_while_it_retries_gets_no_advice_if_its_input_is_not_c
 
 #[test]
 fn commit_of_the_last_received_offset_is_too_low_only_if_the_first_commit_was() {
-    for (commits, text) in
-        [(&[0, 1, 2][..], "each was one too low"), (&[2], "either the commit is one too low")]
-    {
+    for (commits, is_too_low) in [(&[0, 1, 2][..], true), (&[2], false)] {
         let mut cluster = Harness::new();
         cluster.fill(&["a", "b", "c"]);
         let member = subscribe(&mut cluster, "billing", TOPIC, &[0]);
@@ -408,9 +398,12 @@ fn commit_of_the_last_received_offset_is_too_low_only_if_the_first_commit_was() 
         for offset in commits {
             cluster.commit(&member, *offset);
         }
-        let analysis = cluster.analyze();
-        assert_first(&analysis, CommitTooLow, text);
-        assert_eq!(analysis.diagnoses[0].fix.is_empty(), commits.len() == 1);
+        let explanation = cluster.analyze().explanation();
+        assert!(
+            explanation.contains("fetched 3 of the 3 records in orders, and committed past 2"),
+            "{explanation}"
+        );
+        assert_eq!(explanation.contains("guess[commit-too-low]"), is_too_low, "{explanation}");
     }
 }
 
@@ -434,10 +427,10 @@ fn rejected_join_is_not_blamed_on_the_initial_rebalance_delay() {
     cluster.on_next(ApiKey::JoinGroup, RequestAction::Error(ErrorCode::NotCoordinator));
     let client = cluster.connect("checker", 3);
     cluster.call(client, 3, join_request("billing", TOPIC));
-    cluster.advance(3_000);
+    cluster.advance(1_500);
     let analysis = cluster.analyze();
-    assert_first(&analysis, JoinPending, "its last JoinGroup request failed with NOT_COORDINATOR (fault #0)");
-    assert_eq!(analysis.diagnoses[0].fix, "");
+    assert_first(&analysis, JoinPending, "NOT_COORDINATOR");
+    assert!(analysis.diagnoses[0].fix.is_empty() && !analysis.explanation().contains("guess["), "{analysis}");
 }
 
 #[test]
@@ -452,24 +445,16 @@ fn rejected_join_names_an_offsets_partition_below_its_minimum_isr() {
     let Request::JoinGroup(second) = join_request("billing", TOPIC) else { unreachable!() };
     cluster.call(client, 4, Request::JoinGroup(second.with_member_id(first.member_id)));
     cluster.advance(3_000);
-    let cause = "failed with UNKNOWN_MEMBER_ID, while __consumer_offsets-0 had fewer in-sync replicas than \
-                 min.insync.replicas";
-    assert_first(&cluster.analyze(), JoinPending, cause);
-}
-
-#[test]
-fn weak_evidence_follows_the_facts_without_a_cause_or_a_fix() {
-    let mut cluster = Harness::new();
-    (0..10).for_each(|_| cluster.fill(&["tea"]));
-    assert_eq!(
-        cluster.analyze().explanation(),
-        "clients: admin, setup\ntopics: orders (1 partition) got 10 records that no consumer fetched\n\
-         also: setup opened 10 connections for 10 Produce requests"
+    let explanation = cluster.analyze().explanation();
+    assert!(
+        explanation.contains("__consumer_offsets-0") && explanation.contains("min.insync.replicas"),
+        "{explanation}"
     );
+    assert!(!explanation.contains("guess["), "{explanation}");
 }
 
 #[test]
-fn late_join_of_a_static_member_explains_why_it_was_fenced() {
+fn fenced_static_member_has_the_reason_of_its_coordinator() {
     let mut cluster = Harness::new();
     let Request::JoinGroup(join) = join_request("billing", TOPIC) else { unreachable!() };
     let join = Request::JoinGroup(join.with_group_instance_id(Some("i1".into())));
@@ -492,6 +477,5 @@ fn late_join_of_a_static_member_explains_why_it_was_fenced() {
         RequestRejected,
         "Heartbeat request of checker for group billing failed with FENCED_INSTANCE_ID",
     );
-    assert_first(&analysis, RequestRejected, "an earlier JoinGroup request of the same client");
-    assert!(analysis.diagnoses[0].fault.is_some() && analysis.diagnoses[0].fix.is_empty(), "{analysis}");
+    assert!(analysis.diagnoses[0].cause.as_ref().unwrap().contains("i1"), "{analysis}");
 }

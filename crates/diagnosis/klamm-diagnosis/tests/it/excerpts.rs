@@ -30,5 +30,5 @@ fn excerpt_uses_the_callers_decoder() {
         let instant = replay.world_mut().take_instant();
         analyzer.observe(replay.world(), input.as_ref(), &instant);
     }
-    assert_eq!(analyzer.finish(None).findings[0].record.as_deref(), Some("value=[8]"));
+    assert_eq!(analyzer.into_findings()[0].record.as_deref(), Some("value=[8]"));
 }

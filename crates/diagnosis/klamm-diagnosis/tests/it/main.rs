@@ -1,5 +1,6 @@
 //! Tests each kind of finding with clients that send exact requests to a cluster in simulated time.
 
+mod account;
 mod analysis;
 mod commits;
 mod consumers;

@@ -1,4 +1,4 @@
-//! Consumers whose own requests show that they are neither paused nor stopped.
+//! Consumers whose explanations show that they are neither paused nor stopped.
 
 use std::time::Duration;
 
@@ -10,25 +10,25 @@ use klamm_diagnosis::{Cause, FindingKind};
 use klamm_wire::messages::leave_group_request::MemberIdentity;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::*;
-use klamm_wire::{ApiKey, ErrorCode, Request, Response};
+use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::Command;
 use klamm_world::fault::RequestAction;
 
 use crate::diagnoses::{assigned, consumed, join_request};
 use crate::harness::{Client, Harness, Member, TOPIC, fetch_request, topic};
 
-/// Asserts the cause of a diagnosis, and that no diagnosis guesses or has a fix.
+/// Asserts the cause of a diagnosis, and that the account explains it without a guess.
 #[track_caller]
-fn assert_observed(cluster: &mut Harness, kind: FindingKind, cause: Cause) {
+fn assert_observed(cluster: &mut Harness, kind: FindingKind, cause: Option<Cause>) {
     let analysis = cluster.analyze();
     let diagnosis = analysis.diagnoses.iter().find(|diagnosis| diagnosis.kind == kind);
     let explanation = analysis.explanation();
-    assert_eq!(diagnosis.and_then(|diagnosis| diagnosis.cause_detail.clone()), Some(cause), "{explanation}");
-    assert!(!explanation.contains("possibly") && !explanation.contains("fix:"), "{explanation}");
+    assert_eq!(diagnosis.map(|diagnosis| diagnosis.cause_detail.clone()), Some(cause), "{explanation}");
+    assert!(explanation.contains("why: ") && !explanation.contains("guess["), "{explanation}");
 }
 
-fn failed(api: &str, error: Option<ErrorCode>) -> Cause {
-    Cause::RequestFailed { api: api.to_owned(), error: error.map(|error| error.name().to_owned()) }
+fn failed(api: &str, error: Option<ErrorCode>) -> Option<Cause> {
+    Some(Cause::RequestFailed { api: api.to_owned(), error: error.map(|error| error.name().to_owned()) })
 }
 
 /// Returns a cluster with a member that has not fetched a record for three seconds.
@@ -53,50 +53,41 @@ fn after_outage() -> (Harness, Member) {
 #[test]
 fn consumer_that_still_fetches_is_not_paused() {
     let error = ErrorCode::NotLeaderOrFollower;
-    for (action, cause) in [
-        (RequestAction::Error(error), failed("Fetch", Some(error))),
-        (RequestAction::Hold, failed("Fetch", None)),
-        (RequestAction::CloseBefore, failed("Fetch", None)),
+    for (action, wait_ms, cause) in [
+        (RequestAction::Error(error), 0, failed("Fetch", Some(error))),
+        (RequestAction::Hold, 2_500, failed("Fetch", None)),
     ] {
         let (mut cluster, _, reader) = behind();
         cluster.on_next(ApiKey::Fetch, action);
         cluster.call(reader, 11, Request::Fetch(fetch_request(TOPIC, 1)));
+        cluster.advance(wait_ms);
         assert_observed(&mut cluster, PartitionNotFetched, cause);
     }
 }
 
 #[test]
-fn incremental_fetch_counts_until_the_session_forgets_the_partition() {
-    for is_forgotten in [false, true] {
-        let (mut cluster, _, reader) = consumed();
-        let full = Request::Fetch(fetch_request(TOPIC, 1).with_session_epoch(0));
-        let Some(Response::Fetch(response)) = cluster.call(reader, 11, full) else { panic!() };
-        cluster.fill(&["cake"]);
-        cluster.advance(3_000);
-        let mut incremental =
-            FetchRequest::default().with_session_id(response.session_id).with_session_epoch(1);
-        if is_forgotten {
-            let forgotten =
-                fetch_request::ForgottenTopic::default().with_topic(topic()).with_partitions(vec![0]);
-            incremental.forgotten_topics_data.push(forgotten);
-        }
-        cluster.on_next(ApiKey::Fetch, RequestAction::Hold);
-        cluster.call(reader, 11, Request::Fetch(incremental));
-        let findings = cluster.analyze().findings;
-        let finding = findings.into_iter().find(|finding| finding.kind == PartitionNotFetched).unwrap();
-        let cause =
-            if is_forgotten { Cause::NotFetched { may_be_unreachable: true } } else { failed("Fetch", None) };
-        assert_eq!(finding.cause_detail, Some(cause));
+fn error_that_was_not_retried_or_that_healthy_clients_get_does_not_replace_the_guess() {
+    for (error, wait_ms) in
+        [(ErrorCode::NotLeaderOrFollower, 2_500), (ErrorCode::InvalidFetchSessionEpoch, 0)]
+    {
+        let (mut cluster, _, reader) = behind();
+        cluster.on_next(ApiKey::Fetch, RequestAction::Error(error));
+        cluster.call(reader, 11, Request::Fetch(fetch_request(TOPIC, 1)));
+        cluster.advance(wait_ms);
+        let explanation = cluster.analyze().explanation();
+        assert!(explanation.contains("guess["), "{explanation}");
+        assert_eq!(explanation.contains("why: "), wait_ms > 0, "{explanation}");
     }
 }
 
 #[test]
-fn throttled_consumer_has_not_stopped_polling() {
+fn injected_throttle_is_named_without_a_fix() {
     let (mut cluster, member) = assigned();
     cluster.on_next(ApiKey::Fetch, RequestAction::Throttle(Duration::from_secs(10)));
     cluster.resume(&member, 0);
     cluster.advance(5_000);
-    assert_observed(&mut cluster, ConsumerStopped, Cause::FetchThrottled);
+    let explanation = cluster.analyze().explanation();
+    assert!(explanation.contains("throttle the 1st Fetch") && !explanation.contains("fix:"), "{explanation}");
 }
 
 #[test]
@@ -107,8 +98,7 @@ fn consumer_whose_join_is_rejected_is_not_stuck_at_a_record() {
     let Request::JoinGroup(join) = join_request("billing", TOPIC) else { unreachable!() };
     cluster.on_next(ApiKey::JoinGroup, RequestAction::Error(ErrorCode::NotCoordinator));
     cluster.call(member.client, 3, Request::JoinGroup(join.with_member_id(member.id)));
-    let cause = Cause::Rejoining { error: Some("NOT_COORDINATOR".to_owned()), awaits_previous_member: false };
-    assert_observed(&mut cluster, ConsumerStuck, cause);
+    assert_observed(&mut cluster, ConsumerStuck, failed("JoinGroup", Some(ErrorCode::NotCoordinator)));
 }
 
 #[test]
@@ -126,6 +116,7 @@ fn consumer_that_resolves_its_position_is_not_paused() {
     let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(topics);
     cluster.on_next(ApiKey::ListOffsets, RequestAction::Hold);
     cluster.call(reader, 4, Request::ListOffsets(request));
+    cluster.advance(2_500);
     assert_observed(&mut cluster, PartitionNotFetched, failed("ListOffsets", None));
 }
 
@@ -140,28 +131,19 @@ fn consumer_that_rejoins_after_an_outage_has_not_stopped_polling() {
             cluster.disconnect(client);
             cluster.advance(2_500);
         }
-        assert_observed(
-            &mut cluster,
-            ConsumerStopped,
-            Cause::Rejoining { error: None, awaits_previous_member: true },
-        );
+        assert_observed(&mut cluster, ConsumerStopped, None);
     }
 }
 
 #[test]
-fn consumer_that_looks_for_its_coordinator_has_not_stopped_polling() {
+fn consumer_that_nothing_holds_up_gets_a_guess_without_a_fix() {
     let (mut cluster, _) = after_outage();
-    let client = cluster.connect("checker", 1);
-    for _ in 0..3 {
-        cluster.advance(1_000);
-        let request = FindCoordinatorRequest::default().with_key("billing".into());
-        cluster.call(client, 2, Request::FindCoordinator(request));
-    }
-    assert_observed(&mut cluster, ConsumerStopped, Cause::CoordinatorNotReached);
-
     cluster.advance(3_000);
     let explanation = cluster.analyze().explanation();
-    assert!(explanation.contains("possibly it stopped polling"), "{explanation}");
+    assert!(
+        explanation.contains("guess[consumer-stopped]") && !explanation.contains("fix:"),
+        "{explanation}"
+    );
 }
 
 #[test]

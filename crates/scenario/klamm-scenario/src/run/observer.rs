@@ -26,6 +26,6 @@ impl Observer {
     }
 
     pub(super) fn into_findings(self) -> Vec<Finding> {
-        self.analyzer.finish(None).findings
+        self.analyzer.into_findings()
     }
 }

@@ -93,12 +93,6 @@ impl World {
         })
     }
 
-    /// Returns the partition that stores a group, if its leader's ISR is too small for writes.
-    pub fn offsets_partition_below_min_isr(&self, group: &StrBytes) -> Option<TopicPartition> {
-        let partition = self.partition_of_group(group).ok()?;
-        self.is_below_min_isr(&partition)?.then_some(partition)
-    }
-
     /// Returns whether a partition's ISR is too small for writes, or `None` without a running
     /// leader.
     pub fn is_below_min_isr(&self, partition: &TopicPartition) -> Option<bool> {

@@ -1,7 +1,7 @@
 //! Writes a history as JSON: an overview, and named parts that the report decodes on demand. The
 //! studio's `report/history.ts` has the same types.
 
-use crate::{Finding, FindingKind};
+use crate::{Analysis, Finding, FindingKind};
 use klamm_common::Timestamp;
 use klamm_common::is_internal_topic;
 use serde::Serialize;
@@ -86,11 +86,11 @@ impl RunHistory {
             self.moments.partition_point(is_reached).saturating_sub(1)
         });
         let analysis = self.analysis.as_ref();
-        let findings = analysis.into_iter().flat_map(|analysis| &analysis.diagnoses);
+        let findings = analysis.map(listed_findings).unwrap_or_default();
         json!({
             "end": self.point(self.last_moment()),
             "located": Vec::from_iter(located),
-            "findings": Vec::from_iter(findings.map(|finding| self.locate_finding(finding))),
+            "findings": Vec::from_iter(findings.iter().map(|finding| self.locate_finding(finding))),
             "facts": analysis.map(|analysis| &analysis.facts),
             "incomplete": analysis.and_then(|analysis| analysis.incomplete.as_ref()),
             "notes": self.notes,
@@ -139,4 +139,15 @@ impl RunHistory {
     fn point(&self, moment: u32) -> Point {
         Point { moment, at_ms: self.moments.get(moment as usize).map_or(0.0, |(time, _)| millis(*time)) }
     }
+}
+
+/// Returns what a failed test prints, in the same order, and then the other notes.
+fn listed_findings(analysis: &Analysis) -> Vec<Finding> {
+    let guess = analysis.guess();
+    let mut listed = Vec::from_iter(analysis.proven().into_iter().cloned());
+    listed.extend(analysis.diagnoses.iter().filter(|finding| finding.is_explained).cloned());
+    let is_listed = |note: &&Finding| listed.iter().chain(&guess).any(|it| it.message == note.message);
+    let notes = Vec::from_iter(analysis.findings.iter().filter(|note| !is_listed(note)).cloned());
+    listed.extend(guess.map(|guess| Finding { message: format!("Guess: {}", guess.message), ..guess }));
+    [listed, notes].concat()
 }

@@ -133,7 +133,7 @@ impl RunHistory {
         history.requests.prune();
         history.notes.extend(missing.iter().map(|why| format!("The end of the run is missing: {why}.")));
         history.notes.extend(fidelity_note(replay.fidelity()));
-        history.analysis = Some(analyzer.finish(incomplete.or(missing)));
+        history.analysis = Some(analyzer.finish(replay.world(), incomplete.or(missing)));
         Ok(history)
     }
 

@@ -23,7 +23,7 @@ final class Findings {
     }
   }
 
-  /** Returns a failure whose message ends with its most likely cause, if there is one. */
+  /** Returns a failure whose message ends with the first line of its explanation. */
   static Throwable diagnose(Api api, Throwable failure) {
     try {
       String first = api.get("/v1/findings?current_test=true").get("explanation").text().lines().findFirst().orElse("");

@@ -692,7 +692,7 @@ public final class Klamm implements AutoCloseable, Recipes {
     }
   }
 
-  /** Returns a failure whose message ends with its most likely cause. An exploration has its own summary. */
+  /** Returns a failure whose message ends with a line of its explanation. An exploration has its own summary. */
   Throwable diagnose(Throwable failure) {
     boolean isFailure = !(failure instanceof TestAbortedException || failure instanceof Explorer.Failed);
     return isFailure && process.reports() && !stopped && !process.isExplored() ? Findings.diagnose(api, failure) : failure;

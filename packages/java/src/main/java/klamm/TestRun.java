@@ -56,7 +56,7 @@ public final class TestRun {
   }
 
   /**
-   * Adds the most likely cause of a failure to its message, so that the summary of the build has it.
+   * Adds the first line of a failure's explanation to its message, so that the summary of the build has it.
    *
    * @param failure what the test method threw
    * @return the failure to throw instead, which has the same class

@@ -142,9 +142,9 @@ class FailuresTest {
   }
 
   @Test
-  void messageOfAFailureEndsWithItsLikelyCause() {
+  void messageOfAFailureEndsWithTheFirstLineOfTheExplanation() {
     assertEquals(
-        List.of("no order\nklamm: note[no-client]: no client has sent a request to the cluster"),
+        List.of("no order\nklamm: clients: none has sent a request"),
         run(Unconnected.class).failed().stream().map(FailuresTest::message).toList());
   }
 

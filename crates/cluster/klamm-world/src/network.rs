@@ -118,11 +118,6 @@ impl Network {
         Some(self.latency(from, to)? + self.latency(to, from)?)
     }
 
-    /// Returns the time until the last message that is on its way has arrived.
-    pub fn backlog(&self, now: Timestamp, from: NodeId, to: NodeId) -> Duration {
-        self.links.get(&(from, to)).map_or(Duration::ZERO, |link| link.last_arrival.since(now))
-    }
-
     /// Returns the arrival time of a message that is sent now. Messages on one link are never
     /// reordered.
     pub(crate) fn arrival(&mut self, now: Timestamp, from: NodeId, to: NodeId) -> Timestamp {

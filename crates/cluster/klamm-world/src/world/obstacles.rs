@@ -7,18 +7,13 @@ use klamm_common::{ConnectionId, NodeId, Timestamp};
 
 use super::World;
 use crate::connection::InFlight;
-use crate::fault::{FaultId, Registry, RequestRule};
+use crate::fault::{FaultId, Registry};
 use crate::network::Network;
 
 impl World {
     /// Returns the injected faults and their counters.
     pub const fn fault_registry(&self) -> &Registry {
         &self.faults.registry
-    }
-
-    /// Returns the rules of the armed faults that select requests.
-    pub fn request_rules(&self) -> &[RequestRule] {
-        &self.faults.requests
     }
 
     /// Returns the links between the nodes.

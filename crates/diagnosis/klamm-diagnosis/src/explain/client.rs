@@ -24,8 +24,10 @@ const GROUP_APIS: [ApiKey; 6] = [
     ApiKey::TxnOffsetCommit,
 ];
 /// The requests with which a client needs the coordinator of its transaction.
-const TRANSACTION_APIS: [ApiKey; 5] = [
+const TRANSACTION_APIS: [ApiKey; 7] = [
     ApiKey::FindCoordinator,
+    ApiKey::Produce,
+    ApiKey::TxnOffsetCommit,
     ApiKey::InitProducerId,
     ApiKey::AddPartitionsToTxn,
     ApiKey::AddOffsetsToTxn,

@@ -1,15 +1,10 @@
 //! Explains why a group or a transactional id has no working coordinator.
 
-use klamm_broker::GROUP_METADATA_TOPIC;
-use klamm_common::trace::phrases::count;
-use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
-use klamm_wire::{ApiKey, ErrorCode};
+use klamm_common::{EventKind, NodeId, TopicPartition};
+use klamm_wire::ApiKey;
 
 use super::clients::ClientRequests;
-use super::{Explainer, Fact, replicas_are};
-
-/// The number of events that are searched for the rejection of an internal topic.
-const RECENT_EVENTS: usize = 1000;
+use super::{Explainer, replicas_are};
 
 /// A group or a transactional id, and what it needs of its coordinator.
 #[derive(Debug, Clone, Copy)]
@@ -75,53 +70,29 @@ impl Explainer<'_> {
         leader.map(|(broker, _)| Coordinator { broker, partition: at })
     }
 
-    /// Explains why an internal topic cannot be created. Adds nothing if it can.
-    fn explain_missing_topic(&mut self, of: Coordinated<'_>) -> Option<()> {
-        let Coordinated { subject, topic, .. } = of;
-        let (key, factor) =
-            self.world.running_brokers().find_map(|(_, broker)| broker.internal_replication_factor(topic))?;
-        let brokers = &self.world.settings().brokers;
-        let conclusion =
-            format!("{subject} has no coordinator, because {topic} does not exist and cannot be created.");
-        // Clients retry continuously, so a rejection that still applies is among the latest events.
-        let mut latest = self.world.trace().events().rev().take(RECENT_EVENTS);
-        let rejection = latest.find(
-            |event| matches!(&event.kind, TraceKind::TopicNotCreated { topic: name, .. } if **name == *topic),
-        );
-        if usize::try_from(factor).is_ok_and(|factor| factor > brokers.len()) {
-            self.add_block(conclusion, rejection);
-            self.add_fact(
-                Fact::Permanent,
-                format!("{key} is {factor}, but the cluster has only {}.", count(brokers.len(), "broker")),
-            );
-            return Some(());
-        }
-        if rejection.is_some_and(|event| matches!(event.kind, TraceKind::TopicNotCreated { error, .. } if error == ErrorCode::InvalidConfig.name())) {
-            self.add_block(conclusion, None);
-            self.add_event(rejection);
-            let key = if topic == GROUP_METADATA_TOPIC { "offsets.topic" } else { "transaction.state.log" };
-            self.add_fact(Fact::Permanent, format!("The topic's configuration comes from the broker's {key}.* settings."));
-            return Some(());
-        }
-        if self.working_controller().is_none() {
-            self.add_block(conclusion, None);
-            self.explain_quorum();
-        } else if let Some(rejection) = rejection {
-            self.add_block(conclusion, None);
-            self.add_event(Some(rejection));
-            brokers.iter().for_each(|broker| self.explain_broker(broker.node));
-        } else {
-            let obstacles = self.draft(|draft| {
-                for broker in brokers {
-                    draft.explain_controller_route(broker.node, ApiKey::CreateTopics, None);
-                    of.clients.inspect(|requests| draft.name_client_faults(broker.node, *requests));
+    /// Explains why no FindCoordinator request has created an internal topic. Adds nothing if no
+    /// client has tried.
+    fn explain_missing_topic(&mut self, Coordinated { subject, topic, id, .. }: Coordinated<'_>) {
+        for (number, connection) in self.world.history().connections() {
+            let has_named_it =
+                connection.groups().chain(&connection.transactional_id).any(|own| **own == *id);
+            if !has_named_it {
+                continue;
+            }
+            let Some(client) = self.find_client(&connection.identity.client_id, None) else { continue };
+            let failures = self.draft(|draft| {
+                for setback in connection.setbacks() {
+                    draft.explain_rejection(&client, number, setback);
                 }
+                draft.name_faults_of(&client, connection.broker, ApiKey::FindCoordinator, None);
             });
-            if self.adds_cause(&obstacles) {
-                self.add_block(format!("{subject} has no coordinator, because no FindCoordinator request has created {topic} yet."), None);
-                self.reasons.extend(obstacles);
+            if !failures.is_empty() {
+                self.add_block(
+                    format!("{subject} has no coordinator, because {topic} does not exist."),
+                    None,
+                );
+                return self.reasons.extend(failures);
             }
         }
-        Some(())
     }
 }

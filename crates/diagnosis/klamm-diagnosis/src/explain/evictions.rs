@@ -15,13 +15,6 @@ use klamm_history::{LeaveReason, MemberKey, Outcome};
 /// The age from which the removal of a member is left out.
 const MAX_AGE: Duration = Duration::from_mins(30);
 
-/// The removal of a member that did not want to leave.
-struct Eviction<'a> {
-    event: &'a TraceEvent,
-    member: &'a StrBytes,
-    is_poll_timeout: bool,
-}
-
 impl<'a> Explainer<'a> {
     /// Explains the evictions since a group's last commit, if it has records left and they have
     /// emptied it or keep recurring.
@@ -35,7 +28,7 @@ impl<'a> Explainer<'a> {
         if evictions.len() == 1 && !details.view.members.is_empty() {
             return None;
         }
-        let since = ago(self.world.now().since(first.event.at));
+        let since = ago(self.world.now().since(first.at));
         let losses = match evictions.len() {
             1 => "a member".to_owned(),
             times => format!("a member {times} times, starting {since}"),
@@ -47,12 +40,7 @@ impl<'a> Explainer<'a> {
                 List(&Vec::from_iter(&uncommitted))
             ),
         );
-        self.add_event(Some(latest.event));
-        if latest.is_poll_timeout {
-            let sentence =
-                format!("Member {} left because it had not polled for max.poll.interval.ms.", latest.member);
-            self.add_with_event(sentence, Some(latest.event));
-        }
+        self.add_event(Some(latest));
         Some(())
     }
 
@@ -83,7 +71,7 @@ impl<'a> Explainer<'a> {
     }
 
     /// Returns a group's evictions, starting with the latest.
-    fn evictions_since(&self, group: &StrBytes, since: Option<Timestamp>) -> Vec<Eviction<'a>> {
+    fn evictions_since(&self, group: &StrBytes, since: Option<Timestamp>) -> Vec<&'a TraceEvent> {
         let is_recent =
             |event: &&TraceEvent| Some(event.at) > since && self.world.now().since(event.at) <= MAX_AGE;
         let mut evictions = Vec::new();
@@ -100,7 +88,7 @@ impl<'a> Explainer<'a> {
                 RemovalCause::Left | RemovalCause::LeftBeforeJoining | RemovalCause::PendingIdExpired
             );
             if own == group && (is_poll_timeout || !has_left) {
-                evictions.push(Eviction { event, member, is_poll_timeout });
+                evictions.push(event);
             }
         }
         evictions

@@ -60,24 +60,6 @@ impl Explainer<'_> {
         (self.is_serving(leader) && self.leader_reasons(at, leader).is_some()).then_some(leader)
     }
 
-    /// Returns a broker that has missed the end of its leadership together with its whole ISR.
-    fn acknowledging_former_leader(&self, at: &TopicPartition) -> Option<NodeId> {
-        let status = self.world.last_known_partition(at)?;
-        let epoch_of = |id: &NodeId| status.logs.get(id).map(|log| log.leader_epoch);
-        for former in status.logs.keys() {
-            let Some(facts) = self.leader_reasons(at, *former).filter(|_| self.is_serving(*former)) else {
-                continue;
-            };
-            let replicates = |id: &NodeId| {
-                id == former || (epoch_of(id) == epoch_of(former) && !self.cannot_fetch(at, *id, *former))
-            };
-            if facts.produce_error.is_none() && facts.isr.iter().all(replicates) {
-                return Some(*former);
-            }
-        }
-        None
-    }
-
     /// Returns a partition's leader and the state that its decisions are based on.
     ///
     /// The inner `None` means that no leader is available. In that case, adds a sentence that
@@ -91,14 +73,7 @@ impl Explainer<'_> {
         let is_internal = is_internal_topic(&at.topic);
         let Some(leader) = self.world.last_known_partition(at)?.leader else {
             let partition = if is_internal { at.to_string() } else { "the partition".to_owned() };
-            let sentence = match self.acknowledging_former_leader(at) {
-                Some(former) => format!(
-                    "The controller has no leader for {at}, so clients with current metadata cannot use it. \
-                     But broker {former} and its whole ISR still consider it the leader, which is enough to \
-                     acknowledge the writes with acks=all that reach it."
-                ),
-                None => format!("{prefix}, because {partition} has no leader."),
-            };
+            let sentence = format!("{prefix}, because {partition} has no leader.");
             self.add_block(sentence, self.last_of(EventKind::LeaderElected, at));
             self.explain_no_leader(at);
             return Some(None);

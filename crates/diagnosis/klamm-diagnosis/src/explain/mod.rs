@@ -47,7 +47,7 @@ use klamm_wire::StrBytes;
 pub use self::changes::{ChangeOfPartition, ChangeReader, ExplainedChange};
 pub use self::clients::recent_client_faults;
 pub use self::fact::Fact;
-pub use self::progress::{Outage, blockers, blockers_within, outage, producer_id_blockers};
+pub use self::progress::{Outage, blockers, blockers_within, outage};
 pub use self::rejections::describe_rejection;
 pub use self::wait_blockers::{describe_blockers, describe_wait};
 use klamm_world::World;

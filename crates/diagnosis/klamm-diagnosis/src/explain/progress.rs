@@ -41,30 +41,6 @@ pub fn blockers_within(world: &World, at: &TopicPartition, scope: Scope<'_>) -> 
     (!explainer.reasons.is_empty()).then(|| explainer.finish())
 }
 
-/// Explains what keeps brokers from giving a new idempotent producer an id, or returns `None`
-/// if nothing does.
-pub fn producer_id_blockers(world: &World) -> Option<Explanation> {
-    let mut explainer = Explainer::new(world, Scope::default());
-    let requests = ClientRequests {
-        apis: &[ApiKey::InitProducerId],
-        discovery: &[],
-        partition: None,
-        group: None,
-        transactional_id: None,
-    };
-    for (broker, _) in world.running_brokers() {
-        let obstacles = explainer.draft(|draft| {
-            draft.explain_producer_ids(broker);
-            draft.name_client_faults(broker, requests);
-        });
-        if explainer.adds_cause(&obstacles) {
-            explainer.add("An idempotent producer needs an InitProducerId response before its first write.");
-            explainer.reasons.extend(obstacles);
-        }
-    }
-    (!explainer.reasons.is_empty()).then(|| explainer.finish())
-}
-
 impl Explainer<'_> {
     fn progress(&mut self, at: &TopicPartition) -> Option<()> {
         let status = self.world.last_known_partition(at)?;
@@ -151,6 +127,9 @@ impl Explainer<'_> {
                      applied the metadata of epoch {}.",
                     log.leader_epoch, status.leader_epoch
                 ));
+                if self.leader_reasons(at, *id).is_some_and(|facts| facts.produce_error.is_none()) {
+                    self.add("It accepts the writes that reach it, and acknowledges them once its own ISR has them.");
+                }
                 self.explain_controller_route(*id, ApiKey::Fetch, None);
             }
         }

@@ -134,18 +134,15 @@ impl Explainer<'_> {
     fn explain_blocker(&mut self, broker: NodeId, blocker: &Blocker) {
         match blocker {
             Blocker::Partition(at) => _ = self.add_if_blocked(|draft| _ = draft.produce(at)),
-            Blocker::Transaction(id) => {
-                self.add_if_troubled(|draft| _ = draft.transaction(id));
-                self.explain_shared_id(id);
-            }
-            Blocker::Removal(
+            Blocker::Transaction(id)
+            | Blocker::Removal(
                 Removed::Transaction(id)
                 | Removed::TransactionalId(id)
                 | Removed::ProducerEpoch { transactional_id: id, .. },
             ) => self.explain_shared_id(id),
             Blocker::Controller(api) => self.explain_controller_route(broker, *api, None),
             Blocker::Fault(id) => self.name_fault(FaultId(*id)),
-            // The question about a client explains its groups, and the reason has the removal.
+            // The question about a client explains its groups and transactions, and the reason has the removal.
             Blocker::Group(_) | Blocker::Removal(_) => {}
         }
     }

@@ -27,15 +27,15 @@ impl Explainer<'_> {
             transactional_id: Some(id),
         };
         if let Some(coordinator) = self.explain_transaction_coordinator(id, Some(requests)) {
-            match self.transaction_view(coordinator.broker, id) {
-                Some(view) => {
-                    self.add(format!(
-                        "Transaction {id} is in state {} at its coordinator (broker {}).",
-                        view.state, coordinator.broker
-                    ));
-                    self.explain_end(&coordinator, &view);
-                }
-                None => self.explain_producer_ids(coordinator.broker),
+            if let Some(view) = self.transaction_view(coordinator.broker, id) {
+                self.add(format!(
+                    "Transaction {id} is in state {} at its coordinator (broker {}).",
+                    view.state, coordinator.broker
+                ));
+                self.explain_end(&coordinator, &view);
+            } else {
+                // A new transactional id needs a producer id.
+                self.explain_controller_route(coordinator.broker, ApiKey::AllocateProducerIds, None);
             }
             self.explain_client_delays(coordinator.broker, "its coordinator", requests);
         } else if let Some(view) =
@@ -74,19 +74,6 @@ impl Explainer<'_> {
             writes: "start or end a transaction",
             clients,
         })
-    }
-
-    /// Explains why a broker cannot give a new producer an id. Adds nothing if it can.
-    pub(super) fn explain_producer_ids(&mut self, id: NodeId) {
-        let lacks_ids = self.world.broker(id).is_some_and(klamm_broker::Broker::lacks_producer_ids);
-        let obstacles =
-            self.draft(|draft| draft.explain_controller_route(id, ApiKey::AllocateProducerIds, None));
-        if lacks_ids && !obstacles.is_empty() {
-            self.add(format!(
-                "Broker {id} needs the controller to give a new idempotent or transactional producer an id."
-            ));
-            self.reasons.extend(obstacles);
-        }
     }
 
     /// Explains which transaction holds back the last stable offset.

@@ -47,11 +47,6 @@ impl ProducerIdManager {
         self.serve(config, epoch, channel, ctx);
     }
 
-    /// Returns `true` if the next producer ID needs a new block.
-    pub(crate) const fn is_exhausted(&self) -> bool {
-        self.next >= self.end
-    }
-
     /// Takes a new producer ID from the current block, if it has any left.
     pub(crate) const fn take(&mut self) -> Option<i64> {
         if self.next >= self.end {

@@ -13,7 +13,6 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::broker::Broker;
-use crate::controller_link::auto_topic_creation::replication_factor_of;
 use crate::replication::isr_check_interval;
 use crate::replication::partition::isr::is_eligible;
 use crate::replication::partition::replica::Replica;
@@ -183,12 +182,6 @@ impl Broker {
         self.components.share.exhausted_locks(&self.components.services, group, name)
     }
 
-    /// Returns the key that sets an internal topic's replication factor, and the factor that this
-    /// broker would create the topic with.
-    pub fn internal_replication_factor(&self, topic: &str) -> Option<(&'static str, i16)> {
-        replication_factor_of(&self.components.services.config, self.image(), topic)
-    }
-
     /// Returns `connections.max.idle.ms`, or `None` if it is disabled.
     pub fn max_idle(&self) -> Option<Duration> {
         let millis =
@@ -204,11 +197,6 @@ impl Broker {
     /// Returns the time between two checks for transactions that have timed out.
     pub fn transaction_check_interval(&self) -> std::time::Duration {
         self.components.coordinators.transactions.check_interval()
-    }
-
-    /// Returns `true` if this broker needs the controller to give a producer a new ID.
-    pub const fn lacks_producer_ids(&self) -> bool {
-        self.components.services.controller_link.producer_ids.is_exhausted()
     }
 
     /// Returns `true` if this broker's replica of a partition is in a failed log directory.

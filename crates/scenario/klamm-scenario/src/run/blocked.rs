@@ -145,7 +145,7 @@ impl<T: Backend> Runner<T> {
         let mut is_named = false;
         let mut remaining = MAX_EXPLAINED;
         for symptom in symptoms {
-            let subject = symptom.subject();
+            let subject = format!("{:?}", symptom.question);
             if remaining == 0 || self.blocked.explained.contains_key(&subject) {
                 continue;
             }

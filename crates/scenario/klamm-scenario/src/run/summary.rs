@@ -174,7 +174,7 @@ impl<T: Backend> Runner<T> {
             Some(producer) => self.producer_symptoms(name, &Vec::from_iter(producer.pending_partitions())),
             None => self.member_symptoms(name),
         };
-        symptoms.into_iter().filter_map(Symptom::into_question).take(MAX_QUESTIONS).collect()
+        symptoms.into_iter().map(|symptom| symptom.question).take(MAX_QUESTIONS).collect()
     }
 
     pub(super) fn explain_client(&self, name: &str) -> Option<Explanation> {

@@ -12,45 +12,24 @@ use crate::step::Step;
 
 /// Something that a client needs of the cluster.
 #[derive(Debug, Clone)]
-pub(super) enum Symptom {
-    /// A question about the client with this name, or about all members of a group.
-    Question { question: Question, client: Option<String> },
-    /// An idempotent producer needs its id.
-    ProducerId,
+pub(super) struct Symptom {
+    pub(super) question: Question,
+    /// The client's name, unless the question is about all members of a group.
+    client: Option<String>,
 }
 
 impl Symptom {
     fn of_client(question: Question, client: &str) -> Self {
-        Self::Question { question, client: Some(client.to_owned()) }
+        Self { question, client: Some(client.to_owned()) }
     }
 
     pub(super) fn explain(&self, world: &World, omits_history: bool) -> Option<Explanation> {
-        match self {
-            Self::Question { question, client } => {
-                world.why_for(question, Scope { client_id: client.as_deref(), omits_history })
-            }
-            Self::ProducerId => klamm_diagnosis::explain::producer_id_blockers(world),
-        }
-    }
-
-    /// Returns a key that is the same for equal symptoms of different clients.
-    pub(super) fn subject(&self) -> String {
-        match self {
-            Self::Question { question, .. } => format!("{question:?}"),
-            Self::ProducerId => format!("{self:?}"),
-        }
-    }
-
-    pub(super) fn into_question(self) -> Option<Question> {
-        if let Self::Question { question, .. } = self { Some(question) } else { None }
+        world.why_for(&self.question, Scope { client_id: self.client.as_deref(), omits_history })
     }
 
     pub(super) const fn partition(&self) -> Option<&TopicPartition> {
-        match self {
-            Self::Question {
-                question: Question::Produce(partition) | Question::Consume { partition, .. },
-                ..
-            } => Some(partition),
+        match &self.question {
+            Question::Produce(partition) | Question::Consume { partition, .. } => Some(partition),
             _ => None,
         }
     }
@@ -81,8 +60,7 @@ impl<T: Backend> Runner<T> {
             }
         }
         for group in self.members.of_group.keys() {
-            symptoms
-                .push(Symptom::Question { question: Question::Group(group.clone().into()), client: None });
+            symptoms.push(Symptom { question: Question::Group(group.clone().into()), client: None });
         }
         symptoms
     }
@@ -95,7 +73,9 @@ impl<T: Backend> Runner<T> {
         match &producer.spec().transactional {
             Some(transactional) => symptoms
                 .push(Symptom::of_client(Question::Transaction(transactional.id.clone().into()), name)),
-            None if producer.needs_producer_id() => symptoms.push(Symptom::ProducerId),
+            None if producer.needs_producer_id() => {
+                symptoms.push(Symptom::of_client(Question::Client(name.to_owned().into()), name))
+            }
             None => {}
         }
         symptoms
@@ -105,8 +85,7 @@ impl<T: Backend> Runner<T> {
         let Some((client, spec)) = self.member_and_spec(name) else { return Vec::new() };
         let mut symptoms = Vec::new();
         if let Some(group) = &spec.member.group {
-            symptoms
-                .push(Symptom::Question { question: Question::Group(group.group_id.clone()), client: None });
+            symptoms.push(Symptom { question: Question::Group(group.group_id.clone()), client: None });
         }
         let positions = self.backend.with_world(|world| world.client_positions(client)).unwrap_or_default();
         symptoms.extend(positions.into_keys().map(|at| self.read_symptom(name, at)));

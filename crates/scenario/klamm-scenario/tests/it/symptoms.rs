@@ -37,10 +37,7 @@ fn offsets_partition_below_min_isr_is_named() {
 fn offsets_topic_that_needs_more_brokers_is_named() {
     assert_shows(
         &format!("cluster brokers=1\nconfig offsets.topic.replication.factor=3\n{GROUP}\npoll m within=30s"),
-        &[
-            "__consumer_offsets does not exist and cannot be created",
-            "offsets.topic.replication.factor is 3, but the cluster has only 1 broker.",
-        ],
+        &["__consumer_offsets does not exist", "offsets.topic.replication.factor=3"],
     );
 }
 
@@ -155,11 +152,7 @@ fn follower_stays_in_the_isr_without_a_controller() {
 fn rejected_configuration_of_the_offsets_topic_is_named() {
     assert_shows(
         &format!("config offsets.topic.segment.bytes=1024\n{GROUP}\npoll m within=10s"),
-        &[
-            "__consumer_offsets does not exist and cannot be created",
-            "segment.bytes",
-            "offsets.topic.* settings",
-        ],
+        &["__consumer_offsets does not exist", "segment.bytes"],
     );
 }
 

@@ -165,7 +165,7 @@ impl Explainer<'_> {
         }
     }
 
-    /// Explains the clients whose latest requests to join a group have failed, and returns their ids.
+    /// Explains the connected clients whose latest requests to join a group have failed, and returns their ids.
     pub(super) fn explain_rejected_joins(&mut self, group: &StrBytes) -> Vec<StrBytes> {
         let mut rejected = SortedSet::new();
         for (id, connection) in self.world.history().connections() {
@@ -180,6 +180,7 @@ impl Explainer<'_> {
                 if is_join
                     && self.world.now().since(setback.last) <= MAX_JOIN_AGE
                     && let Some(client) = self.find_client(&connection.identity.client_id, Some(group))
+                    && client.connections.values().any(|own| own.closed.is_none())
                     && self.explain_rejection(&client, id, setback).is_some()
                 {
                     rejected.insert(client.id.clone());

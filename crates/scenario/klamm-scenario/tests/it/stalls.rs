@@ -331,7 +331,7 @@ fn member_that_stops_polling_is_named_before_and_after_it_leaves() {
                  poll a within=5s\nadvance 1s\nproduce p x\nadvance 30s";
     let remedy = "poll a within=10s\ncommit a";
     assert_cause(lines, &["has not fetched for 3"], remedy);
-    let cause = ["has not committed the last records of t-0", "had not polled for max.poll.interval.ms"];
+    let cause = ["has not committed the last records of t-0", "exceeded max.poll.interval.ms"];
     assert_cause(&format!("{lines}\nadvance 1m"), &cause, remedy);
 }
 

@@ -1150,6 +1150,7 @@ func (l *DeleteTopicStep) Error(value string) *DeleteTopicStep {
 }
 
 // AlterConfig: Sets configuration keys of a topic, a group or one broker. If none of these is given, sets them for all brokers.
+// The topic can be an internal one, once it exists.
 //
 //   - topic: a name (optional)
 func AlterConfig(topic ...string) *AlterConfigStep {

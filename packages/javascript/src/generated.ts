@@ -1170,7 +1170,7 @@ export abstract class Steps<T> {
 
   /**
    * Sets configuration keys of a topic, a group or one broker. If none of these is given, sets
-   * them for all brokers.
+   * them for all brokers. The topic can be an internal one, once it exists.
    */
   alterConfig(topic?: string | StepsAlterConfig, options?: StepsAlterConfig): T {
     return this.line("alter-config", [topic, options]);

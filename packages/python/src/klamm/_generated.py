@@ -770,7 +770,7 @@ class Steps[T](ABC):
         config: Mapping[str, Scalar] | None = None,
     ) -> T:
         """Sets configuration keys of a topic, a group or one broker. If none of these is given,
-        sets them for all brokers.
+        sets them for all brokers. The topic can be an internal one, once it exists.
 
         broker: alter the configuration of this broker, if no topic is given
         group: alter the configuration of this group, which does not have to exist yet

@@ -327,6 +327,7 @@ public final class Steps {
 
   /**
    * Sets configuration keys of a topic, a group or one broker. If none of these is given, sets them for all brokers.
+   * The topic can be an internal one, once it exists.
    *
    * @return the line
    */
@@ -336,6 +337,7 @@ public final class Steps {
 
   /**
    * Sets configuration keys of a topic, a group or one broker. If none of these is given, sets them for all brokers.
+   * The topic can be an internal one, once it exists.
    *
    * @param topic a name
    * @return the line

@@ -53,7 +53,8 @@ impl PendingRejections {
 }
 
 impl Reasons {
-    /// Notes the errors of a response that have no rejection. The APIs that only nodes use need none.
+    /// Notes the errors of a response that have no rejection. The APIs that only nodes use need
+    /// none.
     #[cold]
     pub(crate) fn check(&mut self, api: ApiKey, response: &Response, rejections: &[Rejection]) {
         if !Api::of(api).is_advertised_by_broker() {

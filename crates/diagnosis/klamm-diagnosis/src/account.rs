@@ -7,8 +7,8 @@ use crate::finding::{Finding, FindingKind};
 /// The maximum number of proven findings and rejections in an account or a summary.
 const MAX_FINDINGS: usize = 3;
 
-/// Formats the first finding in full, and the next ones without their records and fixes. `more` refers
-/// to the others.
+/// Formats the first finding in full, and the next ones without their records and fixes. `more`
+/// refers to the others.
 pub(crate) fn finding_lines(findings: &[&Finding], more: &str) -> Vec<String> {
     let mut lines = Vec::new();
     for (index, finding) in findings.iter().take(MAX_FINDINGS).enumerate() {

@@ -30,8 +30,8 @@ pub struct Analysis {
     /// the rejected requests, and guesses that healthy runs can have too.
     #[cfg_attr(feature = "json", serde(default))]
     pub diagnoses: Vec<Finding>,
-    /// A line each about the topics, the groups and the clients, and the explanations of the clients
-    /// that are stuck.
+    /// A line each about the topics, the groups and the clients, and the explanations of the
+    /// clients that are stuck.
     #[cfg_attr(feature = "json", serde(default))]
     pub facts: Vec<String>,
 }
@@ -71,8 +71,8 @@ impl Analysis {
         lines.join("\n")
     }
 
-    /// Returns a line for each call that has injected a fault. It has the cause of `finding` even if
-    /// many others fired before it.
+    /// Returns a line for each call that has injected a fault. It has the cause of `finding` even
+    /// if many others fired before it.
     pub(crate) fn fault_lines(&self, finding: Option<&Finding>) -> Vec<String> {
         // One call can stop several nodes, immediately or one after the other.
         let is_same_call = |earlier: &FiredFault, later: &FiredFault| {
@@ -95,7 +95,8 @@ impl Analysis {
     }
 }
 
-/// Formats a fault, and the stops of nodes that follow it. An injected fault describes its own stops.
+/// Formats a fault, and the stops of nodes that follow it. An injected fault describes its own
+/// stops.
 fn describe_call(faults: &[FiredFault]) -> String {
     let first = &faults[0];
     let stops = faults[1..]

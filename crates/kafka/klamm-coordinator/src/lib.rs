@@ -32,8 +32,8 @@ pub use partitioner::partition_for;
 pub const UNKNOWN_PARTITION: &str =
     ErrorCode::UnknownTopicOrPartition.message().expect("the error code has a default message");
 
-/// Returns the rejection for a partition that is not in the broker's metadata. `found` is its topic,
-/// if that exists.
+/// Returns the rejection for a partition that is not in the broker's metadata. `found` is its
+/// topic, if that exists.
 #[cold]
 fn unknown_partition(topic: &str, partition: i32, found: Option<host::Topic>) -> Rejection {
     let reason = match found {

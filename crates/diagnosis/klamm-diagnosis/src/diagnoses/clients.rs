@@ -132,7 +132,8 @@ impl Case<'_> {
 
     fn no_client(&self) -> Option<Diagnosis> {
         let Clients { by_id, has_simulated, .. } = self.clients;
-        // A test that only uses klamm's own API has no client either, and a fault can keep one away.
+        // A test that only uses klamm's own API has no client either, and a fault can keep one
+        // away.
         let is_used =
             self.model.has_faults() || self.model.logs.latest().any(|log| self.written(log).next().is_some());
         if !by_id.is_empty() || *has_simulated || is_used {

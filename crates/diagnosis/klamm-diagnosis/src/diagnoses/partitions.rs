@@ -52,7 +52,8 @@ impl Case<'_> {
                 let has_grown = logs
                     .of_topic(topic)
                     .any(|log| first.sent < logs[log].created && logs[log].created < second.sent);
-                // A producer that does not choose partitions by the key means to spread its records.
+                // A producer that does not choose partitions by the key means to spread its
+                // records.
                 if first.client == second.client && !has_grown {
                     return None;
                 }

@@ -122,7 +122,8 @@ impl<'a> Case<'a> {
             .with_records(records, &self.model.schemas)
     }
 
-    /// Like [`Case::about`], for a cause in any one of the records. An excerpt would blame the first.
+    /// Like [`Case::about`], for a cause in any one of the records. An excerpt would blame the
+    /// first.
     pub(super) fn about_one_of(&self, read: &Read<'_>, records: &[&Entry], statement: Statement) -> Finding {
         let finding = self.about(read, records, statement);
         Finding { record: finding.record.clone().filter(|_| records.len() == 1), ..finding }
@@ -156,7 +157,8 @@ impl<'a> Case<'a> {
         Some((Rank::Likely, Finding { transactional_id: Some(id.to_string()), ..finding }))
     }
 
-    /// Finds the uncommitted records for which a broker has held a fetch because of `fetch.min.bytes`.
+    /// Finds the uncommitted records for which a broker has held a fetch because of
+    /// `fetch.min.bytes`.
     fn held(&self, read: &Read<'_>) -> Option<Diagnosis> {
         let (logs, end) = (&self.model.logs, self.end_of(read));
         let connection = self.model.history.connection(*read.connections.last()?)?;

@@ -1,6 +1,7 @@
 //! The explanations of the clients that are stuck, as `klamm why --client` gives them.
 //!
-//! What holds up a client replaces any guess that it is paused, has stopped polling or has given up.
+//! What holds up a client replaces any guess that it is paused, has stopped polling or has given
+//! up.
 
 use klamm_history::FaultRef;
 use klamm_sorted::{DynSort as _, SortedSet};

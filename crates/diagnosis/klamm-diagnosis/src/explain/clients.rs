@@ -102,7 +102,8 @@ impl<'a> Explainer<'a> {
     }
 
     /// Explains which armed fault has stopped the requests of clients to a broker. Adds nothing if
-    /// none has, and otherwise starts with `prefix`, and calls the broker `role`, such as `its leader`.
+    /// none has, and otherwise starts with `prefix`, and calls the broker `role`, such as `its
+    /// leader`.
     pub(super) fn explain_client_route(
         &mut self,
         broker: NodeId,

@@ -1,4 +1,5 @@
-//! States the reasons that nodes have given for a client's errors, and follows them to their blockers.
+//! States the reasons that nodes have given for a client's errors, and follows them to their
+//! blockers.
 
 use std::time::Duration;
 
@@ -142,7 +143,8 @@ impl Explainer<'_> {
             ) => self.explain_shared_id(id),
             Blocker::Controller(api) => self.explain_controller_route(broker, *api, None),
             Blocker::Fault(id) => self.name_fault(FaultId(*id)),
-            // The question about a client explains its groups and transactions, and the reason has the removal.
+            // The question about a client explains its groups and transactions, and the reason has
+            // the removal.
             Blocker::Group(_) | Blocker::Removal(_) => {}
         }
     }
@@ -165,7 +167,8 @@ impl Explainer<'_> {
         }
     }
 
-    /// Explains the connected clients whose latest requests to join a group have failed, and returns their ids.
+    /// Explains the connected clients whose latest requests to join a group have failed, and
+    /// returns their ids.
     pub(super) fn explain_rejected_joins(&mut self, group: &StrBytes) -> Vec<StrBytes> {
         let mut rejected = SortedSet::new();
         for (id, connection) in self.world.history().connections() {

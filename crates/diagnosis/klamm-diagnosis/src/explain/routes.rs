@@ -54,7 +54,8 @@ pub(super) fn names(on: &RequestMatch, partition: Option<&TopicPartition>) -> bo
     !on.names_topics() || partition.is_some_and(is_named)
 }
 
-/// Returns `true` if a fault has stopped the messages of a path, and does not choose them at random.
+/// Returns `true` if a fault has stopped the messages of a path, and does not choose them at
+/// random.
 pub(super) fn stops_all(hit: &Hit) -> bool {
     hit.is_stopped && hit.rule.as_ref().is_none_or(|(on, _)| on.chance.is_none())
 }

@@ -85,8 +85,8 @@ pub(crate) struct TransactionData {
 }
 
 impl TransactionData {
-    /// Returns the rejection for an error that the coordinator has returned for a partition, with the
-    /// code that the client understands.
+    /// Returns the rejection for an error that the coordinator has returned for a partition, with
+    /// the code that the client understands.
     #[cold]
     fn rejected_by_coordinator(&self, partition: &TopicPartition, error: ErrorCode) -> Rejection {
         let Self { transactional_id: id, producer_id, producer_epoch: epoch, .. } = self;

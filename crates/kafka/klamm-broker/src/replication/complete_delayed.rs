@@ -89,8 +89,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Completes the produces that wait for offsets up to `reached`. They fail with `removal` if the
-    /// replica is being removed.
+    /// Completes the produces that wait for offsets up to `reached`. They fail with `removal` if
+    /// the replica is being removed.
     fn complete_delayed_produces(
         &mut self,
         services: &mut BrokerServices,

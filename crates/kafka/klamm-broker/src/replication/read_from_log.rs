@@ -434,7 +434,8 @@ fn may_read(
             item.name().map_or(Ok(()), |name| authorizer.check(AclOperation::Read, ResourceType::Topic, name))
         }
         ReadAccess::Except(except) => {
-            // The world replaces this error with the injected one, and gives the fault as its reason.
+            // The world replaces this error with the injected one, and gives the fault as its
+            // reason.
             let (denied, own) = &**except;
             return !item.name().is_some_and(|name| is_denied(denied, name, item.target.partition))
                 && own.as_ref().is_none_or(|own| may_read(services, ctx, requester, own, item));

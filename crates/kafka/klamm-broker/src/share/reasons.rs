@@ -98,8 +98,8 @@ pub(super) fn failed_acknowledgement(
     rejection.blocked_by(Blocker::Removal(Removed::ShareLocks { group, partition }))
 }
 
-/// Returns the rejection for a member whose share-partition's state could not be `accessed`, which is
-/// `read` or `written`. Returns `None` if the share coordinator has succeeded.
+/// Returns the rejection for a member whose share-partition's state could not be `accessed`, which
+/// is `read` or `written`. Returns `None` if the share coordinator has succeeded.
 pub(super) fn state_failure(
     services: &BrokerServices,
     key: &SharePartitionKey,

@@ -115,7 +115,8 @@ impl ClientMetricsInstance {
         allowed
     }
 
-    /// Returns the rejection of a request that [`Self::may_get`] or [`Self::may_push`] does not allow.
+    /// Returns the rejection of a request that [`Self::may_get`] or [`Self::may_push`] does not
+    /// allow.
     pub(super) fn too_early(&self, now_ms: i64) -> Rejection {
         let reason = format!(
             "the client's previous telemetry request was {} ms ago, and its push interval is {} ms",

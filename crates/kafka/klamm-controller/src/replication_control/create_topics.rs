@@ -19,8 +19,8 @@ use crate::placement;
 use crate::state::ClusterState;
 use klamm_metadata::topic_name;
 
-/// Adds the records for the topics that can be created and the rejections of the others, and returns
-/// the response. An error fails the whole request.
+/// Adds the records for the topics that can be created and the rejections of the others, and
+/// returns the response. An error fails the whole request.
 pub(crate) fn create_topics(
     state: &ClusterState,
     rng: &mut Rng,

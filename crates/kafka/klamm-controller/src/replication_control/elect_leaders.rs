@@ -20,8 +20,8 @@ enum ElectionType {
     Unclean,
 }
 
-/// Adds the records for the elections and the rejections of partitions, and returns the response. An
-/// error fails the whole request.
+/// Adds the records for the elections and the rejections of partitions, and returns the response.
+/// An error fails the whole request.
 pub(crate) fn elect_leaders(
     state: &ClusterState,
     request: &ElectLeadersRequest,

@@ -206,8 +206,8 @@ pub(crate) fn rebalancing(group: &StrBytes) -> Rejection {
     Rejection::new(ErrorCode::RebalanceInProgress, reason).blocked_by(group_blocker(group))
 }
 
-/// Returns the rejection for a request whose protocol type or name is not that of the group. `field`
-/// is `protocol type` or `protocol`.
+/// Returns the rejection for a request whose protocol type or name is not that of the group.
+/// `field` is `protocol type` or `protocol`.
 #[cold]
 pub(crate) fn other_protocol(group: &StrBytes, field: &str, requested: &str, expected: &str) -> Rejection {
     let reason = format!("the request has the {field} \"{requested}\", and group {group} has \"{expected}\"");

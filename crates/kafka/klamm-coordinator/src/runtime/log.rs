@@ -191,7 +191,8 @@ impl<W> StateLog<W> {
         Rejection::new(ErrorCode::RequestTimedOut, reason).blocked_by(Blocker::Partition(name))
     }
 
-    /// Returns `NOT_COORDINATOR` for the requests that were waiting when the partition was unloaded.
+    /// Returns `NOT_COORDINATOR` for the requests that were waiting when the partition was
+    /// unloaded.
     #[cold]
     pub(crate) fn unloaded(&self) -> Rejection {
         let (name, epoch) = (self.name(), self.epoch);

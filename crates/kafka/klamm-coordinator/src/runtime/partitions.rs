@@ -48,8 +48,8 @@ pub(crate) struct NotServing {
 }
 
 impl NotServing {
-    /// Returns `COORDINATOR_LOAD_IN_PROGRESS` or `NOT_COORDINATOR` for a request about something that
-    /// the partition stores, such as the `group` with this id.
+    /// Returns `COORDINATOR_LOAD_IN_PROGRESS` or `NOT_COORDINATOR` for a request about something
+    /// that the partition stores, such as the `group` with this id.
     #[cold]
     pub(crate) fn rejection(self, kind: &str, id: &str) -> Rejection {
         let name = self.topic.partition(self.partition);

@@ -156,7 +156,8 @@ impl TransactionCoordinator {
 }
 
 impl AddPartitions {
-    /// Checks that the request is from the current producer, and that its transaction is not ending.
+    /// Checks that the request is from the current producer, and that its transaction is not
+    /// ending.
     fn validate(&self, metadata: &TransactionMetadata) -> Result<(), Rejection> {
         let (id, current) = (&self.transactional_id, &metadata.current);
         let producer = (self.producer_id, self.producer_epoch);

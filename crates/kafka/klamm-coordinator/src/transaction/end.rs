@@ -45,7 +45,8 @@ impl EndTransaction {
         let action = if self.commit { "committed" } else { "aborted" };
         let id = &self.transactional_id;
         let rejection = rejections::invalid_state(error, id, current, action);
-        // With `transaction.version` 2, a fenced epoch looks like a retry of the coordinator's abort.
+        // With `transaction.version` 2, a fenced epoch looks like a retry of the coordinator's
+        // abort.
         EndTxnDecision::Reject(match self.producer_epoch < current.producer_epoch {
             true => {
                 rejection.blocked_by(rejections::blocker_for(ErrorCode::ProducerFenced, id, self.producer()))

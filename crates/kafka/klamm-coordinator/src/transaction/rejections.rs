@@ -104,7 +104,8 @@ pub(super) fn no_producer_id(id: &StrBytes, detail: &str) -> Rejection {
         .blocked_by(Blocker::Controller(ApiKey::AllocateProducerIds))
 }
 
-/// States the rejection with the code that this version of an API has for it, and returns that code.
+/// States the rejection with the code that this version of an API has for it, and returns that
+/// code.
 pub(super) fn reject_for_version(
     ctx: &mut Ctx<'_>,
     to: ReplyTo,

@@ -28,8 +28,8 @@ struct Findings {
     text: String,
     /// About ten lines with the first findings and faults. Empty if there is nothing to report.
     summary: String,
-    /// The lines that a failed test prints: what is proven, what the test did, at most one guess, and
-    /// the seed.
+    /// The lines that a failed test prints: what is proven, what the test did, at most one guess,
+    /// and the seed.
     explanation: String,
     /// The message of a failed assertion, if the findings are incomplete, or include a warning or
     /// an error that is not allowed.

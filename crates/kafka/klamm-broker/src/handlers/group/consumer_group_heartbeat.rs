@@ -43,8 +43,8 @@ pub(crate) fn is_enabled(services: &BrokerServices) -> bool {
     check_enabled(services).is_ok()
 }
 
-/// Checks that a rebalance protocol is enabled both in the broker configuration and by the cluster's
-/// `feature`.
+/// Checks that a rebalance protocol is enabled both in the broker configuration and by the
+/// cluster's `feature`.
 pub(super) fn check_protocol(
     services: &BrokerServices,
     protocol: GroupType,

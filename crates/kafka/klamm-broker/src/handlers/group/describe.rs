@@ -1,4 +1,5 @@
-//! The steps that ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe have in common.
+//! The steps that ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe have in
+//! common.
 
 use klamm_common::Rejection;
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};

@@ -197,7 +197,8 @@ fn find(
     }
 }
 
-/// Returns `COORDINATOR_NOT_AVAILABLE` for a key whose partition of an internal topic has no leader.
+/// Returns `COORDINATOR_NOT_AVAILABLE` for a key whose partition of an internal topic has no
+/// leader.
 #[cold]
 pub(crate) fn no_coordinator(topic: &'static str, partition: i32, key: &str) -> Rejection {
     let name = TopicPartition::new(StrBytes::from_static_str(topic), partition);

@@ -163,7 +163,8 @@ pub(super) fn append_all(
     }
 }
 
-/// Signals an error to a producer with acks=0, which expects no response, by closing its connection.
+/// Signals an error to a producer with acks=0, which expects no response, by closing its
+/// connection.
 #[cold]
 pub(super) fn close_for_error(ctx: &mut Ctx<'_>, request: ReplyTo, rejection: &Rejection) {
     let reason =

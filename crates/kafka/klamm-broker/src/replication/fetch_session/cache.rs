@@ -106,7 +106,8 @@ impl FetchSessionCache {
         Ok(session)
     }
 
-    /// Returns the rejection for a delayed fetch whose session has ended or advanced to a newer fetch.
+    /// Returns the rejection for a delayed fetch whose session has ended or advanced to a newer
+    /// fetch.
     #[cold]
     pub(crate) fn superseded(&self, id: i32) -> Rejection {
         let code = ErrorCode::InvalidFetchSessionEpoch;

@@ -72,8 +72,8 @@ pub(crate) struct FetchRequester {
 }
 
 impl FetchRequester {
-    /// States the reason for `code` if the fetcher is a client, and returns the code. `rejection` is
-    /// not called for another broker.
+    /// States the reason for `code` if the fetcher is a client, and returns the code. `rejection`
+    /// is not called for another broker.
     #[cold]
     pub(crate) fn reject(
         &self,

@@ -14,7 +14,7 @@ use crate::harness::{Harness, TOPIC};
 /// Returns the label of each line that is not indented.
 fn labels(explanation: &str) -> Vec<&str> {
     let lines = explanation.lines().filter(|line| !line.starts_with(' '));
-    lines.map(|line| line.split([':', ' ']).next().unwrap()).collect()
+    lines.filter_map(|line| line.split([':', ' ']).next()).collect()
 }
 
 #[test]

@@ -19,6 +19,7 @@ mod scripted;
 mod simulation;
 mod topic_configs;
 mod transactional;
+mod unexplained_errors;
 mod voters;
 mod waits;
 

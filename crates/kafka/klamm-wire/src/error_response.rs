@@ -82,13 +82,17 @@ mod tests {
     use super::*;
     use crate::api::{APIS, decode_response, empty_request, encode_response};
 
+    fn error_with_message(code: ErrorCode, message: &'static str) -> ApiError {
+        ApiError { code, message: Some(message.into()) }
+    }
+
     #[test]
     fn every_served_api_has_an_error_response_in_every_version() {
         for api in APIS.iter().filter(|api| api.served) {
             for version in api.min..=api.max {
                 let request = empty_request(api.key);
                 let code = ErrorCode::NotController;
-                for error in [ApiError::from(code), ApiError::new(code, "why")] {
+                for error in [ApiError::from(code), error_with_message(code, "why")] {
                     let response = error_response(&request, version, error)
                         .unwrap_or_else(|| panic!("{} v{version} has no error response", api.name));
                     let frame = encode_response(api.key, version, 7, &response).unwrap();
@@ -150,13 +154,14 @@ mod tests {
             None,
             "Java clients use their default message"
         );
-        let with_message = ApiError::new(ErrorCode::NotController, "No controller appears to be active.");
+        let with_message =
+            error_with_message(ErrorCode::NotController, "No controller appears to be active.");
         assert_eq!(message_of(with_message.clone()), with_message.message);
     }
 
     #[test]
     fn some_apis_use_the_default_message_of_the_code() {
-        let error = ApiError::new(ErrorCode::RequestTimedOut, "said");
+        let error = error_with_message(ErrorCode::RequestTimedOut, "said");
         let ResponseKind::DescribeQuorum(response) =
             error_response_kind(DescribeQuorumRequest::default(), 2, error)
         else {

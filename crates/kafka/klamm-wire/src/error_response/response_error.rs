@@ -13,7 +13,7 @@ pub(super) struct ResponseError {
 impl ResponseError {
     /// Returns the error's own message, if it has one (`ApiError.message`).
     pub(super) fn message(&self) -> Option<StrBytes> {
-        self.error.text()
+        self.error.message.clone()
     }
 
     /// Returns the code's default message, ignoring the error's own (`Errors.message`).

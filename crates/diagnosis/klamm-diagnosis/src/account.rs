@@ -52,8 +52,12 @@ impl Analysis {
     pub(crate) fn guess(&self) -> Option<Finding> {
         let first = self.proven().first().copied();
         let worst = if first.is_some() { Rank::Likely } else { Rank::Possible };
-        let is_candidate =
-            |finding: &&Finding| !finding.is_proven() && !finding.is_explained && finding.rank <= worst;
+        let is_candidate = |finding: &&Finding| {
+            let is_stated = self.proven().iter().any(|proven| {
+                (proven.kind, &proven.group, &proven.topic) == (finding.kind, &finding.group, &finding.topic)
+            });
+            !is_stated && !finding.is_explained && finding.rank <= worst
+        };
         let mut guess = self.diagnoses.iter().find(is_candidate)?.clone();
         // Only an exploration can confirm these causes, because it has a run without the fault.
         let is_unproven =

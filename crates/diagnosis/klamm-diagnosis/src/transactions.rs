@@ -69,7 +69,10 @@ impl Transactions {
         let (Some(state), Some(Response::Other(response))) = (state, response) else { return };
         match first_error(response) {
             None if matches!(sent.request, Request::InitProducerId(_) | Request::EndTxn(_)) => {
-                (state.fenced, state.has_timed_out) = (None, false);
+                // The transactions of a successor do not show that its predecessor has recovered.
+                let is_own = state.has_timed_out || matches!(sent.request, Request::InitProducerId(_));
+                state.fenced.take_if(|fenced| is_own || fenced.fault.is_some());
+                state.has_timed_out = false;
             }
             Some(error)
                 if matches!(error, ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch)

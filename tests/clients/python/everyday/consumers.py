@@ -77,7 +77,7 @@ def commit_with_plus_two(fixed):
 @case(
     TOPIC,
     None,
-    ["600 records in orders, and committed past 500"],
+    ["600 records in orders, and committed 500"],
     Unproven("poll in a loop until all records have arrived"),
 )
 def one_poll(fixed):

@@ -56,7 +56,7 @@ def read(topic="orders", count=COUNT, **options):
         raise RuntimeError(f"the setup received {values}")
 
 
-@unrelated("billing fetched 12 of the 12 records in orders, and committed past 12", is_quick=True)
+@unrelated("billing fetched 12 of the 12 records in orders, and committed 12", is_quick=True)
 def two_producers():
     write()
     write(client="mobile")

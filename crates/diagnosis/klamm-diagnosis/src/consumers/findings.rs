@@ -270,7 +270,9 @@ impl<'a> Subject<'a> {
             let explanation = match gap.cause {
                 GapCause::NoCommit { had_committed } => {
                     let cause = Cause::NoCommittedOffset { offset, had_committed };
-                    let fix = self.reset_fix(gap);
+                    // A group that has not committed its earlier records would receive them again.
+                    let has_read = self.progress.delivered.values().any(|received| received.first < gap.at);
+                    let fix = self.reset_fix(gap).filter(|_| had_committed || !has_read);
                     // A new group is not expected to read the records from before its time.
                     let subscribed = self.subscribed();
                     let older = entries

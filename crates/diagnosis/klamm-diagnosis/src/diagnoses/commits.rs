@@ -84,9 +84,11 @@ impl<'a> Case<'a> {
         }
         let record = *self.uncommitted(read).first().filter(|record| record.offset == last.offset)?;
         // A commit of the first record's offset passes nothing, so a correct consumer has no reason
-        // for it.
+        // for it. Nor does it always stop one record short of each batch.
         let first_offset = read.delivered.keys().next().map(|id| logs[*id].offset);
-        if first_offset != Some(first.offset) || first.offset >= last.offset {
+        let is_always_last =
+            read.commits.iter().all(|it| self.last_received_before(read, it) == Some(it.offset));
+        if first.offset >= last.offset || (first_offset != Some(first.offset) && !is_always_last) {
             return None;
         }
         let statement = Statement {

@@ -109,8 +109,12 @@ impl Case<'_> {
                 continue;
             }
             let (total, members) = (count(total, "record"), self.sharing_members(group));
+            if fetched == 0 && committed > 0 && self.members_of(group).next().is_none() {
+                facts.push(format!("{group} has never had a member, but has commits for {committed} of the {total} in {topic}"));
+                continue;
+            }
             facts.push(format!(
-                "{group}{members} fetched {fetched} of the {total} in {topic}, and committed past {committed}"
+                "{group}{members} fetched {fetched} of the {total} in {topic}, and committed {committed}"
             ));
         }
         [facts, idle].concat()

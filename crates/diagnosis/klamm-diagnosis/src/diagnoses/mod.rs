@@ -58,8 +58,10 @@ impl Rank {
         match finding.kind {
             _ if finding.breaks.is_some() => Self::Broken,
             _ if finding.severity > Severity::Note => Self::Finding,
-            FindingKind::ConsumerStuck | FindingKind::PartitionNotFetched => Self::Likely,
-            FindingKind::RecordNotRetried | FindingKind::ProducerFenced => Self::Possible,
+            FindingKind::ConsumerStuck | FindingKind::PartitionNotFetched | FindingKind::ProducerFenced => {
+                Self::Likely
+            }
+            FindingKind::RecordNotRetried => Self::Possible,
             kind if kind.is_configuration() => Self::Configuration,
             _ => Self::Weak,
         }

@@ -212,7 +212,7 @@ fn aborted_offset_is_not_among_the_facts() {
         producer.send_offset(&mut cluster, &member, 5);
         producer.end(&mut cluster, committed);
         let facts = cluster.analyze().facts.join("\n");
-        assert!(facts.contains(&format!("and committed past {count}\n")), "{facts}");
+        assert!(facts.contains(&format!("and committed {count}\n")), "{facts}");
     }
 }
 
@@ -224,6 +224,6 @@ fn stored_commit_counts_although_its_response_is_lost() {
         assert!(cluster.send_commit(&member, 5).is_none());
         let facts = cluster.analyze().facts.join("\n");
         assert_eq!(coordinator_offset(&cluster), offset);
-        assert!(facts.contains(&format!("and committed past {offset}\n")), "{facts}");
+        assert!(facts.contains(&format!("and committed {offset}\n")), "{facts}");
     }
 }

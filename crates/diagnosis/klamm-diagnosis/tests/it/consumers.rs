@@ -203,6 +203,24 @@ fn commit_past_the_fetched_records_skips_one() {
     assert_eq!(finding.message, "billing-1 in group billing skipped 1 record of orders-0 at offset 3");
 }
 
+#[test]
+fn group_that_never_commits_is_not_told_to_start_at_the_earliest_offset() {
+    let (mut cluster, first) = fetched();
+    cluster.leave(&first);
+    cluster.fill(&["d"]);
+    let second = cluster.join("billing-1", "billing");
+    cluster.look_up(&second);
+    let reader = cluster.connect("billing-1", 1);
+    let partitions = vec![ListOffsetsPartition::default().with_timestamp(-1)];
+    let topics = vec![ListOffsetsTopic::default().with_name(topic()).with_partitions(partitions)];
+    let request = ListOffsetsRequest::default().with_replica_id((-1).into()).with_topics(topics);
+    cluster.call(reader, 4, Request::ListOffsets(request));
+    cluster.fetch(reader, 4);
+    let explanation = cluster.analyze().explanation();
+    assert_eq!(explanation.matches("[records-skipped]").count(), 1, "{explanation}");
+    assert!(!explanation.contains("auto.offset.reset"), "{explanation}");
+}
+
 /// Returns a cluster whose log starts at offset 4, and a member of a group that committed 3.
 fn deleted_before_fetch() -> (Harness, Member) {
     let (mut cluster, first) = fetched();

@@ -110,7 +110,7 @@ fn healthy_run_has_only_facts() {
     assert_eq!(
         analysis.explanation(),
         "topics: orders got 1 record\n\
-         groups: billing fetched 1 of the 1 record in orders, and committed past 1\n\
+         groups: billing fetched 1 of the 1 record in orders, and committed 1\n\
          clients: admin, checker, setup"
     );
     assert_eq!(analysis.summary(), "");
@@ -238,7 +238,7 @@ fn consumer_that_stops_at_a_record_differs_from_one_that_does_not_commit() {
     cluster.advance(7_000);
     assert_first(&cluster.analyze(), ConsumerStuck, "cannot deserialize");
     cluster.fetch(reader, 1);
-    assert!(cluster.analyze().explanation().contains("committed past 0"));
+    assert!(cluster.analyze().explanation().contains("and committed 0"));
     cluster.commit(&member, 0);
     assert_first(&cluster.analyze(), NotCommitted, "has not committed");
 }
@@ -389,6 +389,20 @@ fn producer_that_is_killed_while_it_retries_gets_no_advice_if_its_input_is_not_c
 }
 
 #[test]
+fn commits_of_the_last_offset_of_each_batch_are_too_low() {
+    let mut cluster = Harness::new();
+    cluster.fill(&["a", "b"]);
+    let member = subscribe(&mut cluster, "billing", TOPIC, &[0]);
+    let reader = cluster.resume(&member, 0);
+    cluster.commit(&member, 1);
+    cluster.fill(&["c", "d"]);
+    cluster.fetch(reader, 2);
+    cluster.commit(&member, 3);
+    let explanation = cluster.analyze().explanation();
+    assert!(explanation.contains("guess[commit-too-low]"), "{explanation}");
+}
+
+#[test]
 fn commit_of_the_last_received_offset_is_too_low_only_if_the_first_commit_was() {
     for (commits, is_too_low) in [(&[0, 1, 2][..], true), (&[2], false)] {
         let mut cluster = Harness::new();
@@ -400,7 +414,7 @@ fn commit_of_the_last_received_offset_is_too_low_only_if_the_first_commit_was() 
         }
         let explanation = cluster.analyze().explanation();
         assert!(
-            explanation.contains("fetched 3 of the 3 records in orders, and committed past 2"),
+            explanation.contains("fetched 3 of the 3 records in orders, and committed 2"),
             "{explanation}"
         );
         assert_eq!(explanation.contains("guess[commit-too-low]"), is_too_low, "{explanation}");

@@ -90,6 +90,18 @@ fn fencing_by_a_successor_is_a_note() {
 }
 
 #[test]
+fn fenced_producer_is_reported_although_its_successor_commits_later() {
+    let mut cluster = Harness::new();
+    let zombie = begin(&mut cluster, "a");
+    let successor = begin(&mut cluster, "a");
+    end(&mut cluster, &zombie, true);
+    end(&mut cluster, &successor, true);
+    cluster.expect([(ProducerFenced, Note)]);
+    let explanation = cluster.analyze().explanation();
+    assert!(explanation.contains("guess[producer-fenced]"), "{explanation}");
+}
+
+#[test]
 fn aborted_record_is_a_warning_once_the_group_commits_past_it() {
     let mut cluster = Harness::new();
     let transaction = begin(&mut cluster, "a");

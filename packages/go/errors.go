@@ -14,7 +14,11 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("%s: %s", string(e.Name), strings.TrimSpace(e.Message))
+	// After several lines, the name would read as a part of the last one.
+	if strings.Contains(e.Message, "\n") {
+		return fmt.Sprintf("%s: %s", string(e.Name), strings.TrimSpace(e.Message))
+	}
+	return fmt.Sprintf("%s (%s)", e.Message, string(e.Name))
 }
 
 // Is makes errors.Is(err, klamm.ErrorName("UNKNOWN_TOPIC_OR_PARTITION")) true for errors of that name.

@@ -44,7 +44,7 @@ var failures = map[string]struct {
 	}, "orders-0  leader "},
 	"a rejected request": {func(t *testing.T) {
 		start(t).Broker(9).Crash() // fails
-	}, "the nodes are 1, 2, 3, 100"},
+	}, "the nodes are 1, 2, 3, 100 (BROKER_ID_NOT_REGISTERED)"},
 	"an unfired fault": {func(t *testing.T) {
 		start(t).On("Produce").Nth(7).Delay(time.Second).Armed()
 	}, "it never fired"},

@@ -7,7 +7,7 @@ use klamm_diagnosis::explain::{Explain as _, Fact, Question};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{DeleteTopicsRequest, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, BatchBuilder, Request};
-use klamm_world::fault::NodeFault;
+use klamm_world::fault::{NodeFault, RequestAction, RequestMatch};
 use klamm_world::{ClientRequest, Command, Fault, FaultId, Input};
 
 use crate::idle::{Cluster, WALL, produce_request, settings};
@@ -32,7 +32,8 @@ fn pause(cluster: &mut Cluster, node: NodeId) {
 
 /// Sends a request to the leader, and returns the facts about its client three seconds later.
 fn facts_after(cluster: &mut Cluster, api_key: ApiKey, api_version: i16, request: Request) -> Vec<Fact> {
-    let (connection, broker) = (ConnectionId(1000), leader(cluster));
+    let (connection, broker) =
+        (ConnectionId(1000 + cluster.world.history().connections().count() as u64), leader(cluster));
     cluster.input(Input::Connect { connection, broker, host: "127.0.0.1".into(), login: None });
     let client_id = Some("c".into());
     let request = ClientRequest {
@@ -68,6 +69,19 @@ fn write_waits_for_a_paused_follower() {
     let request = produce_request("t", 0, batch.build().unwrap().to_bytes()).with_timeout_ms(30_000);
     let facts = facts_after(&mut cluster, ApiKey::Produce, 9, request.into());
     assert_waits_for_fault(&facts, |reason| matches!(reason, WaitReason::Replication { offset: 1, .. }));
+}
+
+#[test]
+fn dropped_request_is_no_reason_once_its_client_has_succeeded_on_a_new_connection() {
+    let mut cluster = start();
+    let fault = Box::new(RequestMatch::api(ApiKey::Produce).nth(1).then(RequestAction::Drop).into());
+    cluster.input(Input::Command(Command::Inject { id: FaultId(0), fault }));
+    let mut batch = BatchBuilder::new();
+    batch.push(WALL, None, Some(b"a"), &[]);
+    let request = produce_request("t", 0, batch.build().unwrap().to_bytes());
+    let facts = facts_after(&mut cluster, ApiKey::Produce, 9, request.clone().into());
+    assert!(facts.contains(&Fact::Fault(FaultId(0))), "{facts:?}");
+    assert_eq!(facts_after(&mut cluster, ApiKey::Produce, 9, request.into()), []);
 }
 
 #[test]

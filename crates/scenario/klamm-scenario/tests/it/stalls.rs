@@ -380,3 +380,37 @@ fn short_poll_names_records_that_are_all_aborted() {
     assert_names(&lines("abort"), &["t-0 has only aborted records from offset 0"], &[]);
     assert_names(&lines("commit"), &["at least 2 records"], &["aborted"]);
 }
+
+#[test]
+fn requests_that_queue_on_a_connection_are_not_blamed_on_the_followers() {
+    let load = |acks: &str| {
+        format!(
+            "cluster latency=5ms\ntopic t partitions=10\nproducer p idempotence=#false acks={acks}\n\
+             load p topic=t every=1ms size=1500\nadvance 3s"
+        )
+    };
+    let queue = ["one request of a connection at a time", "10 ms, in which it waits for replication"];
+    assert_names(&load("all"), &queue, &["caught up", "has had no response"]);
+    assert_names(&load("1"), &[], &["blocked"]);
+}
+
+#[test]
+fn group_that_cannot_be_stored_has_only_that_reason() {
+    assert_names(
+        "config message.max.bytes=500\ntopic t partitions=100\nconsumer a group=g\nsubscribe a t\n\
+         poll a error=UNKNOWN_SERVER_ERROR",
+        &["could not be stored", "max.message.bytes is 500"],
+        &["JoinGroup yet", "session.timeout.ms"],
+    );
+}
+
+#[test]
+fn new_member_that_waited_for_its_join_is_not_said_to_have_missed_heartbeats() {
+    assert_names(
+        "topic t\nproducer p\nconsumer busy group=g reset=earliest max-poll-interval=1h\n\
+         consumer fresh group=g max-poll-interval=1h\nproduce p a\nsubscribe busy t\npoll busy within=20s\n\
+         produce p b\nsubscribe fresh t\npoll fresh within=11m",
+        &["it waited 300 s for its first JoinGroup response"],
+        &["no heartbeat", "session.timeout.ms"],
+    );
+}

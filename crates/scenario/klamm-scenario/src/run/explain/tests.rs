@@ -56,9 +56,9 @@ fn follower_that_does_not_fetch_holds_back_high_watermark() {
 The high watermark of t-0 is 2, because replica 3, which is in the ISR, has not replicated offset 2 yet. The log end offset of the leader (broker 1) is 3.
 Replica 3 was last caught up 10 s ago.
 10 s ago, fault #0 was injected: hold every Fetch request from node 3 to node 1.
-Unless replica 3 catches up, the leader will remove it from the ISR in 34.4 s, because it will have lagged for longer than replica.lag.time.max.ms (30 s).";
+Unless replica 3 catches up, it exceeds replica.lag.time.max.ms (30 s) at the leader's check in 34.4 s. That check proposes an ISR without such a follower.";
     assert_eq!(explanation_of(&mut session, &Question::HighWatermark(t0())), held_back);
-    let waits = "1 Produce request is waiting for the high watermark of t-0 to pass the written records. If it does not, it will fail with REQUEST_TIMED_OUT in 21 s.";
+    let waits = "1 Produce request is waiting for the high watermark of t-0 to pass the written records. If it does not, it times out with REQUEST_TIMED_OUT in 21 s.";
     assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{waits}\n{held_back}"));
     let unseen = "A consumer does not see offset 2 of t-0 yet, because it reads only below the high watermark, which is 2.";
     assert_eq!(explanation_of(&mut session, &consume(2, false)), format!("{unseen}\n{held_back}"));
@@ -67,7 +67,7 @@ Unless replica 3 catches up, the leader will remove it from the ISR in 34.4 s, b
         format!("All replicas of t-0 are in the ISR.\n{}", held_back.split_once('\n').unwrap().1)
     );
 
-    // The prediction comes true.
+    // The timer fires.
     run_steps(&mut session, "expect-always during=34.3s { partition isr=\"1,2,3\" high-watermark=2; }");
     run_steps(&mut session, "advance 200ms\nexpect { partition isr=\"1,2\" high-watermark=3; }");
     assert_eq!(
@@ -95,8 +95,8 @@ fn high_watermark_does_not_advance_below_min_insync_replicas() {
 The high watermark of t-0 is 1, because replica 2, which is in the ISR, has not replicated offset 1 yet. The log end offset of the leader (broker 1) is 2.
 Replica 2 was last caught up 1 s ago.
 1 s ago, broker 2 crashed.
-The controller will fence broker 2 and remove it from every ISR in 8.525 s, unless it sends a heartbeat first (broker.session.timeout.ms is 9 s).
-Even after the ISR shrinks, the high watermark will not advance, because the ISR will have fewer members than min.insync.replicas (2)."
+The session of broker 2 expires in 8.525 s, unless a heartbeat arrives first (broker.session.timeout.ms is 9 s). The controller fences a broker without a session, which takes it out of the ISR.
+The rest of the ISR has fewer members than min.insync.replicas (2), which the high watermark also needs to advance."
     );
     run_steps(
         &mut session,
@@ -123,15 +123,14 @@ fn partition_is_leaderless_until_replica_with_all_committed_records_returns() {
 Broker 1 is the leader of t-0 in leader epoch 0.
 15.6 s ago, the controller elected broker 1 as the leader of t-0 in leader epoch 0, because the topic was created.
 Just now, broker 1 crashed.
-The controller will fence broker 1 and remove it from every ISR in 8.035 s, unless it sends a heartbeat first (broker.session.timeout.ms is 9 s)."
+The session of broker 1 expires in 8.035 s, unless a heartbeat arrives first (broker.session.timeout.ms is 9 s). The controller fences a broker without a session, which takes it out of the ISR."
     );
     run_steps(&mut session, "advance 15s\nstart 2\nadvance 5s");
     let no_leader = "\
-The controller trusts only replica 1 to have all committed records.
+The controller trusts only replica 1 to have all committed records, and a clean election needs such a replica to be back.
 20 s ago, broker 1 crashed.
 Replica 2 is up but may be missing records, and unclean.leader.election.enable is false for this topic.
-Replica 2 is not in the ELR, because the ISR had min.insync.replicas members without it, and so could commit records that it lacks.
-The partition can have a leader again as soon as broker 1 is back.";
+Replica 2 is not in the ELR, because the ISR had min.insync.replicas members without it, and so could commit records that it lacks.";
     assert_eq!(
         explanation_of(&mut session, &Question::Leader(t0())),
         format!("t-0 has no leader.\n{no_leader}")
@@ -165,7 +164,7 @@ fn open_transaction_hides_later_records_from_read_committed() {
         "\
 A consumer with isolation.level=read_committed does not see offset 2 of t-0 yet, because it reads only below the last stable offset, which is 1.
 The last stable offset is held back by transaction T, which started 5.5 s ago and is in state Ongoing.
-Unless the producer commits or aborts it, the coordinator (broker 3) will abort it once it has been open for longer than transaction.timeout.ms (60 s). It checks that every 10 s."
+Unless the producer commits or aborts it, it exceeds transaction.timeout.ms (60 s) in 54.5 s. The coordinator (broker 3) checks every 10 s for such transactions, to abort them."
     );
     assert_eq!(explanation_of(&mut session, &consume(2, false)), "Offset 2 of t-0 is visible to consumers.");
     assert_eq!(
@@ -213,10 +212,10 @@ fn classic_rebalance_waits_for_unresponsive_member() {
 Group g is rebalancing and waiting for its members to join.
 4 s ago, group g started a rebalance and is waiting for its members to rejoin (PreparingRebalance): new member.
 Member {silent} has not sent JoinGroup yet.
-The group will wait at most another 296 s.
+The group waits at most another 296 s.
 A member that keeps sending heartbeats joins at its next poll, and the group waits for the longest max.poll.interval.ms of its members.
-If member {silent} has stopped sending heartbeats, it will be removed in 6 s (session.timeout.ms is 10 s).
-Requests to its coordinator (broker 2) can be delayed or fail.
+The session of member {silent} expires in 6 s, unless it sends a heartbeat (session.timeout.ms is 10 s).
+Requests of the clients that need its coordinator (broker 2) have been delayed or have failed.
 4 s ago, fault #0 was injected: drop every Heartbeat request from client \"a\"."
         )
     );
@@ -231,7 +230,7 @@ fn isolated_leader_shrinks_isr_and_commits_nothing() {
     let follower = |id: i32| {
         format!(
             "Replica {id} was last caught up 10 s ago.\n10 s ago, fault #{} was injected: cut 1 <-> {id}.\nUnless replica {id} catches up, \
-             the leader will remove it from the ISR in 34.4 s, because it will have lagged for longer than replica.lag.time.max.ms (30 s).",
+             it exceeds replica.lag.time.max.ms (30 s) at the leader's check in 34.4 s. That check proposes an ISR without such a follower.",
             id - 2
         )
     };
@@ -242,7 +241,7 @@ fn isolated_leader_shrinks_isr_and_commits_nothing() {
 The high watermark of t-0 is 1, because replicas 2 and 3, which are in the ISR, have not replicated offset 1 yet. The log end offset of the leader (broker 1) is 2.
 {}
 {}
-Even after the ISR shrinks, the high watermark will not advance, because the ISR will have fewer members than min.insync.replicas (2).",
+The rest of the ISR has fewer members than min.insync.replicas (2), which the high watermark also needs to advance.",
             follower(2),
             follower(3)
         )
@@ -264,7 +263,7 @@ fn member_waits_for_partitions_that_another_has_not_revoked() {
         "{text}"
     );
     assert!(
-        text.contains(&format!("Member {a} will receive its assignment with its next heartbeat.")),
+        text.contains(&format!("Member {a} has not sent the heartbeat that gets its new assignment yet.")),
         "{text}"
     );
     assert!(text.contains(&format!("Member {b} is waiting for t-")), "{text}");
@@ -306,7 +305,7 @@ fn leaders_return_at_the_next_check_unless_the_assignment_is_uneven() {
         "\
 Of 6 partitions, broker 1 leads 0, broker 2 leads 6 and broker 3 leads 0.
 Broker 1 is the preferred leader of 6 partitions that it does not lead.
-The controller's next check for preferred leaders is in 269.9 s (leader.imbalance.check.interval.seconds). It will move 6 partitions back, unless an ISR changes first.
+The controller's next check for preferred leaders is in 269.9 s (leader.imbalance.check.interval.seconds). With the current ISRs, it can move 6 partitions back.
 The assignment itself is uneven: broker 1 is the first replica of 6 partitions, and broker 2 of 0. No election changes that; it takes a reassignment that reorders the replicas."
     );
     run_steps(&mut session, "advance 271s\nexpect { partition t-5 leader=1; }");

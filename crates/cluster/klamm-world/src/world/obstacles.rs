@@ -26,6 +26,11 @@ impl World {
         self.slots[self.slot(node)?].inbox.paused
     }
 
+    /// Returns `true` if a node has events that it has had no time for yet.
+    pub fn is_busy(&self, node: NodeId) -> bool {
+        self.slot(node).is_some_and(|slot| self.slots[slot].inbox.is_blocked(self.now))
+    }
+
     /// Returns `true` if a node has yet to process a request to shut down.
     pub fn has_queued_stop(&self, node: NodeId) -> bool {
         self.slot(node).is_some_and(|slot| self.slots[slot].inbox.has_queued_stop())

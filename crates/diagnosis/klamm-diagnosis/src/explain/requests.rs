@@ -98,6 +98,7 @@ impl Explainer<'_> {
             .then_some(())?;
         self.explain_wait(client, id, connection);
         self.name_faults_of(client, broker, api, Some(sent));
+        self.explain_backlog(broker);
         for (at, _) in self.fetches_of(client).into_iter().filter(|(_, fetch)| fetch.connection == id) {
             let status = self.world.last_known_partition(&at)?;
             if status.leader.is_some_and(|leader| leader != broker) && status.replicas.contains(&broker) {

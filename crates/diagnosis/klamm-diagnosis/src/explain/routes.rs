@@ -110,6 +110,20 @@ impl Explainer<'_> {
         }
     }
 
+    /// Names the healed faults that have slowed down a node, if it is still working off their
+    /// delays.
+    pub(super) fn explain_backlog(&mut self, node: NodeId) {
+        if !self.world.is_busy(node) || self.world.pausing_fault(node).is_some() {
+            return;
+        }
+        for fault in self.world.fault_registry().infos() {
+            if !fault.armed && hinders(self.world, fault.id, node) {
+                self.add(format!("Broker {node} is still busy with earlier work."));
+                self.name_last_firing(fault.id);
+            }
+        }
+    }
+
     /// If the cluster is frozen, states what waits for that to end, and returns `true`.
     pub(super) fn explain_freeze(&mut self, subject: &str) -> bool {
         let Some(fault) = self.world.freeze() else { return false };

@@ -85,7 +85,7 @@ fn run(default: Range<u64>, saved: &[u64], required: &[&str], check: fn(&mut Rng
 #[test]
 fn explanations_state_what_was_observed() {
     let required = ["a named fault has fired", "no bystander is named", "a failed attempt is explained"];
-    run(0..60, &[], &required, |rng, verdicts| {
+    run(0..60, &[1_000_021], &required, |rng, verdicts| {
         let mut play = generate::cluster(rng);
         let bystanders = observations::add_bystanders(&mut play);
         for _ in 0..2 {

@@ -242,6 +242,18 @@ impl<'a> Subject<'a> {
         is_latest.then(|| self.model.library(&gap.client).start_at_earliest())
     }
 
+    /// Returns `true` if the group had received records before a gap, while a group without members
+    /// got commits for the partition. The consumer may then commit for the wrong group.
+    fn has_stray_commits(&self, gap: &Gap) -> bool {
+        let has_received = self.progress.delivered.values().any(|received| received.first < gap.at);
+        has_received
+            && self.consumers.progress.iter().any(|((owner, log), other)| {
+                let has_no_members =
+                    matches!(owner, Owner::Group(id) if self.model.history.group(id).is_none());
+                *log == self.log && has_no_members && other.delivered.is_empty() && other.committed.is_some()
+            })
+    }
+
     fn skipped(&self, group: &StrBytes) -> Vec<Finding> {
         let mut records = Vec::new();
         for gap in &self.progress.gaps {
@@ -270,9 +282,7 @@ impl<'a> Subject<'a> {
             let explanation = match gap.cause {
                 GapCause::NoCommit { had_committed } => {
                     let cause = Cause::NoCommittedOffset { offset, had_committed };
-                    // A group that has not committed its earlier records would receive them again.
-                    let has_read = self.progress.delivered.values().any(|received| received.first < gap.at);
-                    let fix = self.reset_fix(gap).filter(|_| had_committed || !has_read);
+                    let fix = self.reset_fix(gap).filter(|_| had_committed || !self.has_stray_commits(gap));
                     // A new group is not expected to read the records from before its time.
                     let subscribed = self.subscribed();
                     let older = entries

@@ -204,8 +204,9 @@ fn commit_past_the_fetched_records_skips_one() {
 }
 
 #[test]
-fn group_that_never_commits_is_not_told_to_start_at_the_earliest_offset() {
+fn consumer_that_commits_for_another_group_is_not_told_to_start_at_the_earliest_offset() {
     let (mut cluster, first) = fetched();
+    cluster.commit(&Member { client: first.client, group: "biling", id: "".into(), generation: -1 }, 3);
     cluster.leave(&first);
     cluster.fill(&["d"]);
     let second = cluster.join("billing-1", "billing");
@@ -219,6 +220,7 @@ fn group_that_never_commits_is_not_told_to_start_at_the_earliest_offset() {
     let explanation = cluster.analyze().explanation();
     assert_eq!(explanation.matches("[records-skipped]").count(), 1, "{explanation}");
     assert!(!explanation.contains("auto.offset.reset"), "{explanation}");
+    assert!(explanation.contains("biling has never had a member, but has commits for 3"), "{explanation}");
 }
 
 /// Returns a cluster whose log starts at offset 4, and a member of a group that committed 3.

@@ -385,7 +385,7 @@ fn short_poll_names_records_that_are_all_aborted() {
 fn requests_that_queue_on_a_connection_are_not_blamed_on_the_followers() {
     let load = |acks: &str| {
         format!(
-            "cluster latency=5ms\ntopic t partitions=10\nproducer p idempotence=#false acks={acks}\n\
+            "cluster latency=5ms\ntopic t partitions=30\nproducer p idempotence=#false acks={acks}\n\
              load p topic=t every=1ms size=1500\nadvance 3s"
         )
     };

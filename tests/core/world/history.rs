@@ -543,6 +543,9 @@ impl<'a> Run<'a> {
     }
 }
 
+/// The seeds that have failed before.
+const SAVED_SEEDS: [u64; 1] = [5611];
+
 fn copier_group() -> Reader {
     Reader::Group(format!("of-{TRANSACTIONAL_ID}").into())
 }
@@ -550,7 +553,7 @@ fn copier_group() -> Reader {
 #[test]
 fn history_agrees_with_the_simulated_clients_or_reports_an_ambiguity() {
     let mut counts = Counts::default();
-    for seed in seeds(0..24) {
+    for seed in seeds(0..24).into_iter().chain(SAVED_SEEDS) {
         let mut run = Run::new(seed, &mut counts);
         (0..3).for_each(|_| run.add_group_consumer());
         for _ in 0..30 {

@@ -215,7 +215,11 @@ fn add_standalone_claimant(claimants: &mut Vec<Claimant>, identity: &Identity, f
             other.broker == fetch.broker && other.first <= fetch.first && fetch.first <= other.last
         };
         let concurrent = fetches.iter().filter(is_concurrent).count();
-        concurrent > claims.max(usize::from(is_presumed_unique || fetch.group.is_some()))
+        // A connection that fetched before any claim can have got its group from another's lookup.
+        let precedes_claims =
+            !claimants.is_empty() && claimants.iter().all(|it| fetch.first < it.claim.start);
+        let has_group = fetch.group.is_some() && !precedes_claims;
+        concurrent > claims.max(usize::from(is_presumed_unique || has_group))
     };
     let Some(first) = fetches.iter().filter(is_unaccounted).map(|fetch| fetch.first).min() else { return };
     // Any of the connections that were fetching at that time can be the additional one.

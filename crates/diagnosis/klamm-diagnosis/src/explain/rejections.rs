@@ -22,7 +22,7 @@ const JOIN_APIS: [ApiKey; 5] = [
     ApiKey::ShareGroupHeartbeat,
     ApiKey::StreamsGroupHeartbeat,
 ];
-/// The age from which a rejected request to join says nothing about its group.
+/// The age from which a rejected request to join is left out of an explanation.
 const MAX_JOIN_AGE: Duration = Duration::from_mins(5);
 
 /// Returns the reason of a rejection as a clause, followed by the removal that has led to it.

@@ -1,5 +1,5 @@
 //! The oracle for explanations. It stops seeded runs at random moments, asks every question, and
-//! checks the answers against what the cluster and new clients do.
+//! checks the explanations against what the cluster and new clients do.
 //!
 //! `KLAMM_TEST_SEEDS` selects other seeds, as in `1000..2000`.
 

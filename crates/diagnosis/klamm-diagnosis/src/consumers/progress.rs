@@ -193,9 +193,10 @@ impl Progress {
     }
 
     /// Returns `false` for an admin client's commit, which does not show that records were
-    /// processed.
+    /// processed. A transaction's commit comes from a producer, and need not name a member.
     pub(super) fn is_by_consumer(&self, commit: &Commit) -> bool {
-        commit.is_by_member() || self.last_fetch.as_ref().is_some_and(|(client, _)| *client == commit.client)
+        let is_by_reader = self.last_fetch.as_ref().is_some_and(|(client, _)| *client == commit.client);
+        commit.is_by_member() || commit.producer_id.is_some() || is_by_reader
     }
 
     pub(super) fn on_commit_sent(&mut self, commit: Commit) {

@@ -113,7 +113,9 @@ impl<'a> Explainer<'a> {
     ) -> Option<()> {
         let blocks_all = |(id, path, hit): &(FaultId, &Path, &Hit)| {
             let selects_one_client = hit.rule.as_ref().is_some_and(|(on, _)| {
-                on.connection.is_some() || (on.client_id.is_some() && self.scope.client_id.is_none())
+                on.connection.is_some()
+                    || (on.client_id.is_some() && self.scope.client_id.is_none())
+                    || (on.transactional_id.is_some() && requests.transactional_id.is_none())
             });
             let is_essential = path.api.is_none_or(|api| requests.apis.contains(&api));
             self.is_armed(*id) && stops_all(hit) && is_essential && !selects_one_client

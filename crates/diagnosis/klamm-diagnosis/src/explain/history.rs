@@ -7,7 +7,7 @@ use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventId, NodeId, Timestamp, TraceEvent, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 
-use super::routes::{Route, hinders};
+use super::routes::Route;
 use klamm_world::World;
 use klamm_world::fault::{Fault, FaultId};
 
@@ -147,8 +147,7 @@ impl History {
                 None => registry.is_armed(*id) || self.healed.contains(id),
             };
             let has_hit = route.hits(world).any(|(own, hit)| own == *id && hit.first <= now.at)
-                || hinders(world, *id, route.from)
-                || hinders(world, *id, route.to);
+                || route.is_hindered_by(world, *id);
             if let Some(spec) = registry.get(*id).filter(|_| was_armed && has_hit) {
                 obstacles.push(format!("fault {id}: {spec}"));
             }

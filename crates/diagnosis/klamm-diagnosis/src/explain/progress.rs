@@ -128,7 +128,7 @@ impl Explainer<'_> {
                     log.leader_epoch, status.leader_epoch
                 ));
                 if self.leader_reasons(at, *id).is_some_and(|facts| facts.produce_error.is_none()) {
-                    self.add("It accepts the writes that reach it, and acknowledges them once its own ISR has them.");
+                    self.add("Unless a fault stops them, it accepts writes, and acknowledges them once its own ISR has them.");
                 }
                 self.explain_controller_route(*id, ApiKey::Fetch, None);
             }

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use klamm_common::trace::phrases::seconds;
-use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
+use klamm_common::{BreakpointKind, EventKind, NodeId, TopicPartition, TraceKind};
 use klamm_wire::ApiKey;
 use klamm_world::World;
 use klamm_world::fault::{
-    DiskFault, Fault, FaultId, Hit, NodeFault, Path, RequestAction, RequestMatch, Sender,
+    Breakpoint, DiskFault, Fault, FaultId, Hit, NodeFault, Path, RequestAction, RequestMatch, Sender,
 };
 
 use super::{Explainer, Fact};
@@ -30,6 +30,20 @@ impl Route<'_> {
     pub(super) fn hits(self, world: &World) -> impl Iterator<Item = (FaultId, &Hit)> {
         let hits = world.fault_registry().hits().filter(move |(_, path, hit)| self.includes(path, hit));
         hits.map(|(id, _, hit)| (id, hit))
+    }
+
+    /// Returns `true` if a fault has fired, and hinders the work for this route at one of its ends.
+    pub(super) fn is_hindered_by(self, world: &World, id: FaultId) -> bool {
+        if let Some(Fault::Breakpoint(Breakpoint { at, partition, .. })) = world.fault_registry().get(id) {
+            let is_elsewhere =
+                partition.as_ref().zip(self.partition).is_some_and(|(own, needed)| own != needed);
+            let only_holds_coordinator =
+                *at == BreakpointKind::CoordinatorLoading && self.api != ApiKey::WriteTxnMarkers;
+            if is_elsewhere || only_holds_coordinator {
+                return false;
+            }
+        }
+        hinders(world, id, self.from) || hinders(world, id, self.to)
     }
 
     fn includes(self, path: &Path, hit: &Hit) -> bool {
@@ -91,8 +105,11 @@ impl Explainer<'_> {
             }
         }
         let Route { from, to, .. } = route;
-        self.name_node_faults(from);
-        self.name_node_faults(to);
+        for (id, _) in self.world.fault_registry().armed() {
+            if route.is_hindered_by(self.world, id) {
+                self.name_fault(id);
+            }
+        }
         if let Some(time) = self.world.network().round_trip(from, to).filter(|time| *time >= SLOW_ROUND_TRIP)
         {
             self.add(format!(

@@ -153,22 +153,27 @@ impl Explainer<'_> {
     fn explain_unknown_transaction(&mut self, at: &TopicPartition, producer: i64, first: i64) {
         let topic =
             self.world.last_known_metadata().and_then(|image| image.topics.by_name(TRANSACTION_STATE_TOPIC));
-        let mut partitions = topic
+        let partitions = topic
             .into_iter()
             .flat_map(|topic| topic.iter())
             .map(|(index, _)| TopicPartition::new(TRANSACTION_STATE_TOPIC, index));
         let subject = format!(
             "Producer {producer} started a transaction at offset {first} that no running coordinator knows about."
         );
-        let Some(unavailable) = partitions.find(|own| self.serving_leader(own).is_none()) else {
-            self.add_fact(
-                Fact::Permanent,
-                format!("{subject} Unless its coordinator is still loading it, it is a hanging transaction."),
-            );
-            return self.advise_abort(at, first);
-        };
-        self.add(subject);
-        self.leader_state(&unavailable, "Its coordinator may be unavailable");
+        for own in partitions {
+            let Some(leader) = self.serving_leader(&own) else {
+                self.add(subject);
+                self.leader_state(&own, "Its coordinator may be unavailable");
+                return;
+            };
+            let broker = self.world.broker(leader);
+            if broker.is_some_and(|broker| !broker.has_loaded_transactions(own.partition)) {
+                self.add(format!("{subject} Broker {leader} is still loading {own}, which may have it."));
+                return self.name_node_faults(leader);
+            }
+        }
+        self.add_fact(Fact::Permanent, format!("{subject} It is a hanging transaction."));
+        self.advise_abort(at, first);
     }
 
     fn age(&self, coordinator: NodeId, view: &TransactionView) -> Duration {

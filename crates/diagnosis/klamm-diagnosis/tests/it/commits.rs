@@ -160,6 +160,21 @@ fn offsets_of_a_transaction_that_has_not_committed_are_lag() {
     }
 }
 
+#[test]
+fn transactional_commits_without_a_member_id_can_be_too_low() {
+    let (mut cluster, member) = fetched();
+    // Before KIP-447, a producer names only the group.
+    let group = Member { id: "".into(), generation: -1, ..member };
+    let client = cluster.connect("relay", 3);
+    let producer = Producer { client, ..Producer::new(&mut cluster, "payments") };
+    for offset in 0..5 {
+        producer.send_offset(&mut cluster, &group, offset);
+        producer.end(&mut cluster, true);
+    }
+    let explanation = cluster.analyze().explanation();
+    assert!(explanation.contains("guess[commit-too-low]"), "{explanation}");
+}
+
 fn coordinator_offset(cluster: &Harness) -> i64 {
     let (group, partition) = (Reader::Group("billing".into()), TopicPartition::new(TOPIC, 0));
     let progress = group_progress(

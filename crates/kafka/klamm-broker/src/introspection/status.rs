@@ -118,6 +118,11 @@ impl Broker {
         self.components.coordinators.transactions.views()
     }
 
+    /// Returns `true` if this broker leads a partition of `__transaction_state`, and has loaded it.
+    pub fn has_loaded_transactions(&self, partition: i32) -> bool {
+        self.components.coordinators.transactions.has_loaded(partition)
+    }
+
     /// Returns this broker's current metadata image.
     pub const fn image(&self) -> &MetadataImage {
         self.components.services.image()

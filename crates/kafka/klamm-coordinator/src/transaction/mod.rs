@@ -144,6 +144,11 @@ impl TransactionCoordinator {
         ids.map(|(owned, (id, metadata))| (id.clone(), view(owned.log.epoch(), metadata))).collect()
     }
 
+    /// Returns `true` if this broker leads a partition of `__transaction_state`, and has loaded it.
+    pub fn has_loaded(&self, partition: i32) -> bool {
+        self.shards.serving(partition).is_ok()
+    }
+
     /// Returns the partition of `__transaction_state` that stores a transactional id.
     fn partition_for(&self, transactional_id: &str) -> i32 {
         crate::partition_for(transactional_id, self.shards.count())

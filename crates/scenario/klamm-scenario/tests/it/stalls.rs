@@ -192,11 +192,7 @@ fn former_leader_is_said_to_acknowledge_writes() {
         )
     };
     let together = cut("\"1,2\" \"3,100\"") + "\nproduce p b offset=1";
-    assert_names(
-        &together,
-        &["Broker 1 still considers itself", "accepts the writes that reach it", "PASSED"],
-        &[],
-    );
+    assert_names(&together, &["Broker 1 still considers itself", "it accepts writes", "PASSED"], &[]);
 }
 
 #[test]
@@ -412,5 +408,23 @@ fn new_member_that_waited_for_its_join_is_not_said_to_have_missed_heartbeats() {
          produce p b\nsubscribe fresh t\npoll fresh within=11m",
         &["it waited 300 s for its first JoinGroup response"],
         &["no heartbeat", "session.timeout.ms"],
+    );
+}
+
+#[test]
+fn transaction_is_not_hanging_while_its_coordinator_loads() {
+    let lines = "config transaction.state.log.num.partitions=1
+topic __transaction_state replicas=\"2,3,1\" cleanup.policy=compact
+topic t replicas=\"1,3\"
+producer z transactional-id=Z transaction-timeout=10m
+consumer m group=g isolation=read_committed reset=earliest
+transaction z init; transaction z begin; produce z first to=t-0
+breakpoint loading coordinator_loading node=3 of=__transaction_state-0
+stop 2
+subscribe m t; poll m within=1h wait=#false; advance 20s";
+    assert_names(
+        lines,
+        &["Broker 3 is still loading __transaction_state-0"],
+        &["hanging", "fetches of replica 3"],
     );
 }

@@ -19,6 +19,10 @@ fault DescribeConfigs do=hold
 fault JoinGroup group=other do=drop
 send other x to=u-0";
 
+/// A request that a fault has dropped outlasts that fault. A JoinGroup request waits longest: for
+/// the default `max.poll.interval.ms` of five minutes, and then some.
+const LONGEST_REQUEST_TIMEOUT: Duration = Duration::from_secs(330);
+
 pub(super) fn add_bystanders(play: &mut Play) -> Vec<FaultId> {
     assert!(play.run(BYSTANDERS), "{}", play.script);
     play.inspect(World::faults).iter().map(|fault| fault.id).collect()
@@ -77,15 +81,13 @@ pub(super) fn check_attempt(mut play: Play, rng: &mut Rng, verdicts: &mut Verdic
         }
     }
     play.repair();
-    play.advance(Duration::from_secs(60));
+    play.advance(LONGEST_REQUEST_TIMEOUT);
     let is_repaired = play.inspect(World::nodes).iter().all(|node| node.state == NodeState::Up);
     for symptom in SYMPTOMS.into_iter().filter(|_| is_repaired) {
         let explanation = play.why(&symptom.question());
         let is_named = |fact: &Fact| matches!(fact, Fact::Fault(_) | Fact::NodeDown(_));
-        // A request that a fault has dropped can outlast it.
-        let is_waiting = |fact: &Fact| matches!(fact, Fact::NoResponse { .. } | Fact::Rejected { .. });
-        let is_clean = !explanation.facts().any(is_named) || explanation.facts().any(is_waiting);
-        verdicts
-            .check("a repaired cluster has no cause", is_clean, || format!("{}\n{explanation}", play.script));
+        verdicts.check("a repaired cluster has no cause", !explanation.facts().any(is_named), || {
+            format!("{}\n{explanation}", play.script)
+        });
     }
 }

@@ -96,4 +96,10 @@ fn check_offset(play: &Play, offset: i64, verdicts: &mut Verdicts) {
             _ => {}
         }
     }
+    // Compaction can become due as its segments age.
+    let states_deletion = explanation.facts().any(|fact| matches!(fact, Fact::SegmentDeleted { .. }))
+        || explanation.to_string().contains("The segment expires in");
+    if !states_deletion && play.script.contains("\"delete\"") {
+        verdicts.check("record stays", remains_after(Duration::from_secs(150)), context);
+    }
 }

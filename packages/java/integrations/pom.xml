@@ -122,6 +122,13 @@
         </plugins>
       </build>
     </profile>
+    <!-- Tests the Spring Boot example in the same build. It needs PostgreSQL. -->
+    <profile>
+      <id>example</id>
+      <modules>
+        <module>../../../examples/spring</module>
+      </modules>
+    </profile>
     <profile>
       <id>spring-boot-3</id>
       <activation>

@@ -14,19 +14,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 
 /** A client of one cluster's control API. */
 final class Api {
-  private static final HttpClient HTTP =
+  static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY).build();
 
-  /** The requests whose duration the caller chooses. They run for as long as the cluster responds. */
-  private static final Set<String> LONG_REQUESTS = Set.of("/v1/steps", "/v1/steps/play", "/v1/clock/advance");
+  /** The requests that wait, or whose duration the caller chooses. They run for as long as the cluster responds. */
+  private static final Pattern LONG_REQUESTS =
+      Pattern.compile("/v1/(steps|steps/play|clock/advance|tests|records/clear|topics/[^/]*/(poll|produce))");
 
   private static final String TIMEOUT_VARIABLE = "KLAMM_TIMEOUT_SECONDS";
 
@@ -55,6 +56,10 @@ final class Api {
     return seconds;
   }
 
+  int timeoutSeconds() {
+    return timeoutSeconds;
+  }
+
   String address() {
     return address;
   }
@@ -74,6 +79,11 @@ final class Api {
 
   Json post(String path) {
     return Json.read(send("POST", path, null));
+  }
+
+  /** Sends a POST request that changes nothing, so a report does not show it as an action of the test. */
+  Json query(String path, Map<String, ?> body) {
+    return Json.read(new String(bytes("POST", path, body, null), StandardCharsets.UTF_8));
   }
 
   Json delete(String path) {
@@ -175,7 +185,7 @@ final class Api {
     } else {
       request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(Json.write(body)));
     }
-    boolean isLong = LONG_REQUESTS.contains(path) || path.contains("timeout=");
+    boolean isLong = LONG_REQUESTS.matcher(path).matches() || path.contains("timeout=");
     HttpResponse<byte[]> response = exchange(request.build(), isLong);
     if (response.statusCode() >= 400) {
       throw rejection(new String(response.body(), StandardCharsets.UTF_8), body);

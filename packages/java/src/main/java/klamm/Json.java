@@ -1,14 +1,16 @@
 package klamm;
 
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * A JSON value, with the minimal parsing and serialization that the control API needs.
  *
- * @param value a map, list, string, {@code Long}, {@code Double}, {@code Boolean} or null
+ * @param value a map, list, string, {@code Long}, {@code BigInteger}, {@code Double}, {@code Boolean} or null
  */
 record Json(Object value) {
   /** Parses a string that contains exactly one value. */
@@ -119,8 +121,14 @@ record Json(Object value) {
 
   /** A recursive descent parser. */
   private static final class Reader {
+    private static final Pattern INTEGER = Pattern.compile("-?(?:0|[1-9]\\d*)");
+    private static final Pattern NUMBER = Pattern.compile(INTEGER + "(?:\\.\\d+)?(?:[eE][+-]?\\d+)?");
+    /** The maximum nesting, so that no record's text can overflow the stack. */
+    private static final int MAX_DEPTH = 1000;
+
     private final String text;
     private int at;
+    private int depth;
 
     Reader(String text) {
       this.text = text;
@@ -129,12 +137,18 @@ record Json(Object value) {
     Object value() {
       skip();
       char c = at < text.length() ? text.charAt(at) : ' ';
-      return switch (c) {
-        case '{' -> object();
-        case '[' -> array();
-        case '"' -> string();
-        default -> word();
-      };
+      if (++depth > MAX_DEPTH) {
+        throw syntaxError("at most " + MAX_DEPTH + " levels");
+      }
+      Object value =
+          switch (c) {
+            case '{' -> object();
+            case '[' -> array();
+            case '"' -> string();
+            default -> word();
+          };
+      depth--;
+      return value;
     }
 
     void skip() {
@@ -194,15 +208,26 @@ record Json(Object value) {
       if (!consume('"')) {
         throw syntaxError("a string");
       }
-      StringBuilder out = new StringBuilder();
-      while (at < text.length() && text.charAt(at) != '"') {
-        char c = text.charAt(at++);
-        out.append(c == '\\' ? escaped() : c);
+      String plain = unescapedRun();
+      StringBuilder out = null;
+      while (at < text.length() && text.charAt(at) == '\\') {
+        at++;
+        out = out == null ? new StringBuilder(plain) : out;
+        out.append(escaped()).append(unescapedRun());
       }
       if (!consume('"')) {
         throw syntaxError("the end of a string");
       }
-      return out.toString();
+      return out == null ? plain : out.toString();
+    }
+
+    /** Reads up to the next quote or backslash. */
+    private String unescapedRun() {
+      int from = at;
+      while (at < text.length() && text.charAt(at) != '"' && text.charAt(at) != '\\') {
+        at++;
+      }
+      return text.substring(from, at);
     }
 
     private char escaped() {
@@ -240,11 +265,14 @@ record Json(Object value) {
     }
 
     private Object number(String word) {
-      try {
-        return word.matches("-?\\d{1,18}") ? (Object) Long.valueOf(word) : (Object) Double.valueOf(word);
-      } catch (NumberFormatException e) {
+      if (INTEGER.matcher(word).matches()) {
+        BigInteger integer = new BigInteger(word);
+        return integer.bitLength() < Long.SIZE ? (Object) integer.longValue() : integer;
+      }
+      if (!NUMBER.matcher(word).matches()) {
         throw syntaxError("a value, not " + word);
       }
+      return Double.valueOf(word);
     }
   }
 }

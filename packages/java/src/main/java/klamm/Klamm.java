@@ -5,9 +5,11 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -24,6 +26,7 @@ public final class Klamm implements AutoCloseable, Recipes {
 
   private final KlammProcess process;
   private final Api api;
+  private final FixtureLock fixtureLock = new FixtureLock();
   private volatile boolean stopped;
 
   private Klamm(KlammProcess process, int timeoutSeconds) {
@@ -120,6 +123,31 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
+   * Like {@link #registerSchema(String, String, SchemaType)}, for an Avro schema.
+   *
+   * @param subject the subject, such as {@code orders-value}
+   * @param schema the schema's text
+   * @return the schema's id
+   */
+  public int registerSchema(String subject, String schema) {
+    return registerSchema(subject, schema, SchemaType.AVRO);
+  }
+
+  /**
+   * Registers a schema as the next version of a subject, unless the subject already has it. If the
+   * cluster has users, the first one sends the request.
+   *
+   * @param subject the subject, such as {@code orders-value}
+   * @param schema the schema's text
+   * @param type the schema's format
+   * @return the schema's id
+   * @throws KlammException with the registry's message, if the schema is invalid or incompatible
+   */
+  public int registerSchema(String subject, String schema, SchemaType type) {
+    return SchemaRegistration.register(this, process.credentials(), subject, schema, type);
+  }
+
+  /**
    * Returns the users that can connect to a secured cluster.
    *
    * @return the users' names
@@ -189,7 +217,8 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
-   * Starts building a request fault: {@code on("Produce").topic("orders").nth(1).drop()}.
+   * Starts building a request fault: {@code on("Produce").topic("orders").nth(1).drop()}. In a client
+   * id, a group or a transactional id, {@code *} matches any characters.
    *
    * @param name the Kafka API name, such as {@code Produce}, {@code Fetch} or {@code JoinGroup}
    * @return a builder: add filters, then call an action
@@ -363,6 +392,58 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
+   * Deletes the records of topics, including compacted ones. Offsets continue, and clients stay connected.
+   *
+   * @param topics the topics, or none for all except Kafka's internal topics
+   */
+  public void clearTopics(String... topics) {
+    api.post("/v1/records/clear", Map.of("topics", List.of(topics)));
+  }
+
+  /**
+   * Produces a record with {@code acks=all}, and waits for its acknowledgement.
+   *
+   * <p>A {@code byte[]} is sent as it is. A string, an enum, a {@code UUID} or a {@code java.time} value is
+   * sent as text. A Java record, a {@code Map}, a collection, an array, a number or a boolean is sent as JSON.
+   * If the Schema Registry has the subject {@code TOPIC-value}, or {@code TOPIC-key} for a key, the cluster
+   * encodes that text or JSON with the subject's latest schema.
+   *
+   * @param topic an existing topic
+   * @param value the value, null for a tombstone, or a {@link NewRecord} with a key, headers or a partition
+   * @return the record's partition and offset
+   * @throws IllegalArgumentException if the value has another type
+   * @throws KlammException if the value does not match the schema, or is not acknowledged within 30 seconds
+   */
+  public RecordPosition produce(String topic, Object value) {
+    return produceAll(topic, List.of(NewRecord.from(value))).getFirst();
+  }
+
+  /**
+   * Like {@link #produce(String, Object)}, with a key.
+   *
+   * @param topic an existing topic
+   * @param key the key, which selects the partition
+   * @param value the value, or null for a tombstone
+   * @return the record's partition and offset
+   */
+  public RecordPosition produce(String topic, Object key, Object value) {
+    return produce(topic, NewRecord.from(value).key(key));
+  }
+
+  /**
+   * Like {@link #produce(String, Object)}, for several records. If any is invalid, none is written.
+   *
+   * @param topic an existing topic
+   * @param values a value or a {@link NewRecord} for each record, at most 64 MiB in total
+   * @return the partition and offset of each record, in the same order
+   */
+  public List<RecordPosition> produceAll(String topic, List<?> values) {
+    List<Map<String, Object>> records = values.stream().map(value -> NewRecord.from(value).json()).toList();
+    Json written = api.post("/v1/topics/" + Api.part(topic) + "/produce", Map.of("records", records));
+    return written.get("records").list().stream().map(RecordPosition::of).toList();
+  }
+
+  /**
    * Returns the records in the leader's log, including those above the high watermark.
    *
    * @param topic the topic
@@ -445,6 +526,7 @@ public final class Klamm implements AutoCloseable, Recipes {
 
   /**
    * Waits until a topic has a number of records that a {@code read_committed} consumer would read.
+   * On a shared cluster, it omits the records of other tests; see {@link #includeEarlierTests()}.
    *
    * @param topic the topic, which does not have to exist yet
    * @param count the minimum number of records
@@ -453,9 +535,39 @@ public final class Klamm implements AutoCloseable, Recipes {
    * @throws KlammException after the timeout
    */
   public List<TopicRecord> waitForRecords(String topic, int count, Duration timeout) {
-    String query = "?count=" + count + "&timeout=" + Values.time(timeout);
-    Json records = api.get("/v1/topics/" + Api.part(topic) + "/committed-records" + query);
-    return records.list().stream().map(TopicRecord::of).toList();
+    return RecordWait.await(api, topic, count, null, timeout);
+  }
+
+  /**
+   * Like {@link #waitForRecords(String, int, Predicate, Duration)}, with a timeout of 30 seconds.
+   *
+   * @param topic the topic
+   * @param count the minimum number of matching records
+   * @param condition selects the records, such as {@code record -> "o-1".equals(record.key())}
+   * @return the matching records of all partitions
+   */
+  public List<TopicRecord> waitForRecords(String topic, int count, Predicate<? super TopicRecord> condition) {
+    return waitForRecords(topic, count, condition, DEFAULT_TIMEOUT);
+  }
+
+  /**
+   * Like {@link #waitForRecords(String, int, Duration)}, but counts and returns only the records that meet a condition.
+   *
+   * @param topic the topic, which does not have to exist yet
+   * @param count the minimum number of matching records
+   * @param condition is called once for each record. Its exceptions propagate
+   * @param timeout the maximum real time to wait
+   * @return the matching records of all partitions, sorted by partition and offset
+   * @throws KlammException after the timeout, with the records that arrived instead
+   */
+  public List<TopicRecord> waitForRecords(
+      String topic, int count, Predicate<? super TopicRecord> condition, Duration timeout) {
+    return RecordWait.await(api, topic, count, Objects.requireNonNull(condition, "condition"), timeout);
+  }
+
+  /** Makes the waits, findings and failure report of this test include what earlier tests did on a shared cluster. */
+  public void includeEarlierTests() {
+    api.post("/v1/tests/include-earlier");
   }
 
   /**
@@ -535,7 +647,7 @@ public final class Klamm implements AutoCloseable, Recipes {
       }
       if (System.nanoTime() >= deadline) {
         String reason = why == null ? "" : ": " + why.getMessage();
-        throw Failure.of("the condition was not met within " + Values.time(timeout) + reason + "\n" + snapshot());
+        throw Failure.of("the condition was not met within " + Values.time(timeout) + reason);
       }
       try {
         Thread.sleep(POLL_INTERVAL.toMillis());
@@ -710,8 +822,7 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
-   * Omits the findings so far from later results. The JUnit extension calls this before each test,
-   * unless another test is using the cluster.
+   * Omits the findings so far from later results. On a shared cluster, each test starts without findings.
    */
   public void clearFindings() {
     api.post("/v1/findings/clear");
@@ -728,6 +839,10 @@ public final class Klamm implements AutoCloseable, Recipes {
 
   Api api() {
     return api;
+  }
+
+  FixtureLock fixtureLock() {
+    return fixtureLock;
   }
 
   boolean isStopped() {

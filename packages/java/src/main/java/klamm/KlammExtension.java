@@ -6,22 +6,19 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
-import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.Store;
-import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
@@ -30,13 +27,16 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.opentest4j.TestAbortedException;
 
-/** The JUnit extension that starts and stops clusters for {@link KlammTest}. */
-public final class KlammExtension
+/**
+ * The JUnit extension that starts and stops clusters for {@link KlammTest}. A cluster in a static field
+ * of the test class is treated as shared, so its tests take turns. For that alone, annotate the class with
+ * {@code @ExtendWith(KlammExtension.class)}.
+ */
+public final class KlammExtension extends SharedClusterExtension
     implements ExecutionCondition,
         ParameterResolver,
         BeforeAllCallback,
-        InvocationInterceptor,
-        BeforeTestExecutionCallback,
+        BeforeEachCallback,
         TestExecutionExceptionHandler,
         AfterEachCallback,
         AfterAllCallback {
@@ -69,7 +69,7 @@ public final class KlammExtension
 
   @Override
   public Klamm resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return join(context).orElseGet(() -> ownCluster(context));
+    return applicationCluster(context).or(() -> sessionCluster(context)).orElseGet(() -> ownCluster(context));
   }
 
   @Override
@@ -78,17 +78,34 @@ public final class KlammExtension
   }
 
   @Override
+  protected List<Klamm> clustersOfFixture(ReflectiveInvocationContext<Method> method, ExtensionContext context) {
+    List<Klamm> clusters = sharedClusters(context);
+    // A fixture that does not need the application context must run before Spring loads it.
+    if (isSpringTest(context) && SpringClusters.isUsedBy(method)) {
+      applicationCluster(context).ifPresent(clusters::add);
+    }
+    return clusters;
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    // Unlike in an interceptor, the wait for the turn does not count against a @Timeout.
+    startTest(context);
+  }
+
+  @Override
   public void interceptBeforeEachMethod(
       Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
       throws Throwable {
     // Unlike a BeforeEachCallback, this always runs after @DirtiesContext has replaced the context.
-    join(context);
+    startTest(context);
     invocation.proceed();
   }
 
   @Override
   public void beforeTestExecution(ExtensionContext context) {
-    join(context);
+    startTest(context);
+    super.beforeTestExecution(context);
   }
 
   @Override
@@ -132,36 +149,29 @@ public final class KlammExtension
 
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
-    TestRun run = context.getStore(NAMESPACE).get(TestRun.class, TestRun.class);
-    if (run != null) {
-      throw run.diagnose(failure);
+    Klamm own = clusterStore(context).get(Klamm.class, Klamm.class);
+    if (own != null) {
+      throw own.diagnose(failure);
     }
-    List<Klamm> clusters = startedClusters(context);
-    throw clusters.isEmpty() ? failure : clusters.get(0).diagnose(failure);
+    RunningTest test = context.getStore(NAMESPACE).get(RunningTest.class, RunningTest.class);
+    throw test == null ? failure : test.run().diagnose(failure);
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
-    TestRun run = context.getStore(NAMESPACE).remove(TestRun.class, TestRun.class);
     Klamm own = clusterStore(context).remove(Klamm.class, Klamm.class);
     try {
-      if (run != null) {
-        run.finish(name(context), failure(context));
-      } else if (own != null) {
+      if (own != null) {
         close(own, context);
       }
     } finally {
-      // A test with its own cluster can still reach those of the enclosing classes through fields.
-      startedClusters(context).forEach(shared -> end(shared, context));
+      finishTest(context);
     }
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
-    UsedClusters used = context.getStore(NAMESPACE).remove(UsedClusters.class, UsedClusters.class);
-    if (used != null) {
-      used.clusters().forEach(TestRun::finishClass);
-    }
+    ClassClusters used = context.getStore(NAMESPACE).remove(ClassClusters.class, ClassClusters.class);
     Klamm shared = clusterStore(context).remove(Klamm.class, Klamm.class);
     if (shared != null) {
       System.getProperties().remove(BROKERS_PROPERTY, shared.bootstrapServers());
@@ -171,6 +181,9 @@ public final class KlammExtension
     if (shared != null) {
       close(shared, context);
     }
+    if (used != null) {
+      used.finish();
+    }
   }
 
   /** Starts the cluster that the tests of a class share, if any, and publishes its address. */
@@ -178,7 +191,7 @@ public final class KlammExtension
     boolean isShared =
         annotated(context).flatMap(KlammExtension::annotation).filter(it -> it.shared() || it.session()).isPresent();
     if (isShared && !isSpringTest(context)) {
-      Klamm klamm = joinSession(context).orElseGet(() -> ownCluster(context));
+      Klamm klamm = sessionCluster(context).orElseGet(() -> ownCluster(context));
       System.setProperty(BROKERS_PROPERTY, klamm.bootstrapServers());
     }
   }
@@ -188,11 +201,17 @@ public final class KlammExtension
     return context.getStore(Namespace.create(KlammExtension.class, context.getUniqueId()));
   }
 
-  /** Returns the clusters of a test and of the classes that enclose it, starting with the innermost. */
-  private static List<Klamm> startedClusters(ExtensionContext context) {
+  /** Returns the clusters that a test or a class shares with others, except that of a Spring application. */
+  private static List<Klamm> sharedClusters(ExtensionContext context) {
     List<Klamm> clusters = new ArrayList<>();
-    Optional.ofNullable(clusterStore(context).get(Klamm.class, Klamm.class)).ifPresent(clusters::add);
-    context.getParent().ifPresent(parent -> clusters.addAll(startedClusters(parent)));
+    sessionCluster(context).ifPresent(clusters::add);
+    // A test with its own cluster can still reach those of the enclosing classes through fields.
+    for (ExtensionContext scope = context; scope != null; scope = scope.getParent().orElse(null)) {
+      if (scope.getTestMethod().isEmpty()) {
+        Optional.ofNullable(clusterStore(scope).get(Klamm.class, Klamm.class)).ifPresent(clusters::add);
+      }
+    }
+    clusters.addAll(staticFields(Klamm.class, context));
     return clusters;
   }
 
@@ -221,65 +240,80 @@ public final class KlammExtension
     }
   }
 
-  /** Returns the cluster that a test shares with other classes, if there is one. */
-  private static Optional<Klamm> join(ExtensionContext context) {
-    return joinSpring(context).or(() -> joinSession(context));
+  /** Waits for a test's turn on its shared clusters, unless it has the turn on its current application's. */
+  private static void startTest(ExtensionContext context) {
+    Store store = context.getStore(NAMESPACE);
+    SpringClusters.Application application = application(context).orElse(null);
+    RunningTest started = store.get(RunningTest.class, RunningTest.class);
+    if (started != null && (application == null || application.klamm().equals(started.applicationCluster()))) {
+      return;
+    }
+    finishTest(context);
+    List<Klamm> clusters = sharedClusters(context);
+    if (application == null) {
+      store.put(RunningTest.class, new RunningTest(TestRun.start(name(context), clusters), null, () -> {}));
+      return;
+    }
+    Klamm klamm = application.klamm();
+    clusters.addFirst(klamm);
+    TestRun run = TestRun.start(name(context), clusters);
+    // @DirtiesContext closes the context before or after afterEach, depending on the order of the
+    // annotations. The test is checked at whichever comes first.
+    Runnable unregister = klamm.isStopped() ? () -> {} : application.beforeClose(() -> run.check(klamm, failure(context)));
+    store.put(RunningTest.class, new RunningTest(run, klamm, unregister));
+    KlammTest ofClass = annotatedClass(context).flatMap(KlammExtension::annotation).orElseThrow();
+    annotation(context).ifPresent(it -> MethodAnnotation.apply(it, ofClass, klamm, application::resolvePlaceholders));
   }
 
-  /** Returns the cluster of {@link KlammTest#session}, and registers the test as its user. */
-  private static Optional<Klamm> joinSession(ExtensionContext context) {
+  private static void finishTest(ExtensionContext context) {
+    RunningTest test = context.getStore(NAMESPACE).remove(RunningTest.class, RunningTest.class);
+    if (test != null) {
+      test.unregister().run();
+      test.run().finish(failure(context));
+    }
+  }
+
+  /** Returns the cluster of {@link KlammTest#session}, and registers the class as its user. */
+  private static Optional<Klamm> sessionCluster(ExtensionContext context) {
     Optional<ExtensionContext> annotated = annotated(context);
     Optional<KlammTest> test = annotated.flatMap(KlammExtension::annotation).filter(KlammTest::session);
     if (test.isEmpty() || isSpringTest(context)) {
       return Optional.empty();
     }
     Klamm klamm = SessionCluster.get(context, options(test.get(), UnaryOperator.identity()));
-    boolean isOfClass = annotated.get().getTestMethod().isEmpty();
-    if (isOfClass) {
-      usedClusters(annotated.get()).add(klamm);
-    }
-    Store store = context.getStore(NAMESPACE);
-    if (context.getTestMethod().isPresent() && store.get(TestRun.class) == null) {
-      store.put(TestRun.class, new TestRun(klamm, isOfClass && test.get().shared() ? () -> {} : klamm::restore));
+    if (annotated.get().getTestMethod().isEmpty()) {
+      classClusters(annotated.get()).add(klamm);
     }
     return Optional.of(klamm);
   }
 
-  /** Returns the cluster of a Spring test's application, and registers the test as its user. */
-  private static Optional<Klamm> joinSpring(ExtensionContext context) {
+  private static Optional<Klamm> applicationCluster(ExtensionContext context) {
+    SpringClusters.Application application = application(context).orElse(null);
+    return application == null ? Optional.empty() : Optional.of(application.klamm());
+  }
+
+  /** Returns the application of a Spring test, and registers the class as a user of its cluster. */
+  private static Optional<SpringClusters.Application> application(ExtensionContext context) {
     Optional<ExtensionContext> annotatedClass = annotatedClass(context);
     if (annotatedClass.isEmpty() || !isSpringTest(context)) {
       return Optional.empty();
     }
     Optional<SpringClusters.Application> found =
         SpringClusters.find(context).or(() -> SpringClusters.find(annotatedClass.get()));
-    if (found.isEmpty()) {
-      return Optional.empty();
+    if (found.isPresent()) {
+      classClusters(annotatedClass.get()).add(found.get().klamm());
+      System.setProperty(BROKERS_PROPERTY, found.get().klamm().bootstrapServers());
     }
-    SpringClusters.Application application = found.get();
-    Klamm klamm = application.klamm();
-    usedClusters(annotatedClass.get()).add(klamm);
-    System.setProperty(BROKERS_PROPERTY, klamm.bootstrapServers());
-    Store store = context.getStore(NAMESPACE);
-    if (context.getTestMethod().isPresent() && store.get(TestRun.class) == null) {
-      KlammTest ofClass = annotation(annotatedClass.get()).orElseThrow();
-      TestRun run = ofClass.shared() ? new TestRun(klamm, () -> {}) : TestRun.start(klamm);
-      // @DirtiesContext closes the context before or after afterEach, depending on the order of the
-      // annotations. The test is checked at whichever comes first.
-      run.onFinish(application.beforeClose(() -> run.checkOnce(name(context), failure(context))));
-      store.put(TestRun.class, run);
-      annotation(context).ifPresent(it -> MethodAnnotation.apply(it, ofClass, klamm, application::resolvePlaceholders));
-    }
-    return Optional.of(klamm);
+    return found;
   }
 
   /** Returns the clusters that a class shares with other classes. Nested classes share the set. */
-  private static synchronized Set<Klamm> usedClusters(ExtensionContext annotatedClass) {
+  private static synchronized ClassClusters classClusters(ExtensionContext annotatedClass) {
     Store store = annotatedClass.getStore(NAMESPACE);
-    if (store.get(UsedClusters.class) == null) {
-      store.put(UsedClusters.class, new UsedClusters(ConcurrentHashMap.newKeySet()));
+    if (store.get(ClassClusters.class) == null) {
+      store.put(ClassClusters.class, new ClassClusters());
     }
-    return store.get(UsedClusters.class, UsedClusters.class).clusters();
+    return store.get(ClassClusters.class, ClassClusters.class);
   }
 
   private static void close(Klamm klamm, ExtensionContext context) {
@@ -287,14 +321,10 @@ public final class KlammExtension
       return;
     }
     try {
-      end(klamm, context);
+      end(klamm, name(context), failure(context));
     } finally {
       klamm.stop();
     }
-  }
-
-  private static void end(Klamm klamm, ExtensionContext context) {
-    end(klamm, name(context), failure(context));
   }
 
   /** Cleans up after a test, and writes a report if it failed. */
@@ -316,14 +346,6 @@ public final class KlammExtension
 
   private static Throwable failure(ExtensionContext context) {
     return context.getExecutionException().orElse(null);
-  }
-
-  private static String name(ExtensionContext context) {
-    String tests = context.getRequiredTestClass().getName();
-    String name = context.getTestMethod().map(test -> tests + "." + test.getName()).orElse(tests);
-    // A parameterized test has several invocations, each with its own display name.
-    boolean hasRuns = context.getParent().flatMap(ExtensionContext::getTestMethod).isPresent();
-    return hasRuns ? name + " " + context.getDisplayName() : name;
   }
 
   /**
@@ -416,5 +438,12 @@ public final class KlammExtension
     return HAS_SPRING && SpringClusters.isSpringTest(context);
   }
 
-  private record UsedClusters(Set<Klamm> clusters) {}
+  /**
+   * A test in progress.
+   *
+   * @param run its turns on the shared clusters
+   * @param applicationCluster the cluster of its Spring application, or null
+   * @param unregister removes its listener from that application
+   */
+  private record RunningTest(TestRun run, Klamm applicationCluster, Runnable unregister) {}
 }

@@ -18,11 +18,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>A fault that never fired fails the test at the end, unless it was marked with {@code
  * mayNotFire()}.
  *
+ * <p>Tests that share a cluster take turns, also if JUnit runs them in parallel. A test's waits and
+ * findings omit what other tests did. Afterwards its faults are healed, and the nodes and the clock
+ * that it stopped run again. The records and faults of a {@code @BeforeAll} method remain.
+ *
  * <p>On a Spring test class, such as one with {@code @SpringBootTest}, the cluster is a bean with
  * the lifetime of the application context, and all bootstrap servers under {@code spring.kafka} are
  * its address. Topics and server properties may then contain placeholders such as
- * <code>${orders.topic}</code>. After each test, nodes that it stopped or paused run again, and so
- * does the clock. An annotation on a method of such a class adds its topics to the same cluster.
+ * <code>${orders.topic}</code>. An annotation on a method of such a class adds its topics to the same cluster.
  */
 @Documented
 @Inherited
@@ -200,16 +203,14 @@ public @interface KlammTest {
 
   /**
    * Whether all test classes with the same cluster settings share one cluster, until the test run
-   * ends. It is {@linkplain Klamm#restore() restored} after each test, or with {@link #shared()}
-   * after each class. A Spring test shares the cluster of its application context instead.
+   * ends. A Spring test shares the cluster of its application context instead.
    *
    * @return true to share a cluster between classes
    */
   boolean session() default false;
 
   /**
-   * Whether all tests of the class share one cluster. In a Spring test they always do, and this
-   * keeps nodes and the clock as each test leaves them until the class ends.
+   * Whether all tests of the class share one cluster. In a Spring test they always do.
    *
    * @return true to share a cluster, which is then also available to {@code @BeforeAll} methods and
    *     constructors

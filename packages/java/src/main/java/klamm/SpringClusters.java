@@ -1,11 +1,15 @@
 package klamm;
 
+import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
 import java.util.Arrays;
 import java.util.Optional;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.AnnotationSupport;
+import org.springframework.beans.factory.annotation.ParameterResolutionDelegate;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
@@ -30,6 +34,19 @@ final class SpringClusters {
   /** Returns whether Spring injects a parameter, such as one of an {@code @Autowired} constructor. */
   static boolean injects(ParameterContext parameter, ExtensionContext context) {
     return new SpringExtension().supportsParameter(parameter, context);
+  }
+
+  /** Returns whether a method can reach the application, through its instance or a parameter. */
+  static boolean isUsedBy(ReflectiveInvocationContext<Method> method) {
+    Parameter[] parameters = method.getExecutable().getParameters();
+    for (int index = 0; index < parameters.length; index++) {
+      Class<?> type = parameters[index].getType();
+      boolean isInjected = type == Klamm.class || ApplicationContext.class.isAssignableFrom(type);
+      if (isInjected || ParameterResolutionDelegate.isAutowirable(parameters[index], index)) {
+        return true;
+      }
+    }
+    return method.getTarget().isPresent();
   }
 
   /** Returns the application of a Spring test, or empty if it fails to load or has no cluster. */

@@ -1,58 +1,30 @@
 package klamm;
 
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Collection;
+import java.util.List;
 
 /**
- * One test's use of a cluster that outlives it. Integrations with test frameworks call {@link
- * #start} before each test and {@link #finish} after it.
+ * One test's use of the clusters that outlive it. Integrations with test frameworks call {@link
+ * #start} before each test and {@link #finish} after it, on the test's thread.
+ *
+ * <p>Tests on one cluster take turns. A test's waits, findings and report omit what other tests did.
  */
 public final class TestRun {
-  /** The tests in progress. Tests that run in parallel must not restart each other's nodes. */
-  private static final Set<TestRun> RUNNING = ConcurrentHashMap.newKeySet();
+  private final List<Turn> turns;
 
-  private final Klamm klamm;
-  private final Runnable restore;
-
-  private Runnable onFinish = () -> {};
-  private boolean isChecked;
-  private AssertionError unfired;
-  private RuntimeException error;
-
-  /** Starts a test. {@code restore} prepares the cluster for the next one. */
-  TestRun(Klamm klamm, Runnable restore) {
-    this.klamm = klamm;
-    this.restore = restore;
-    if (isIdle(klamm)) {
-      try {
-        klamm.clearFindings();
-      } catch (KlammException ignored) {
-        // A proxy has no findings, and a cluster that has died fails the test's first call.
-      }
-    }
-    RUNNING.add(this);
+  TestRun(List<Turn> turns) {
+    this.turns = turns;
   }
 
   /**
-   * Starts a test, and saves the state of the nodes and the clock.
+   * Waits until no other test uses the clusters, and starts a test on them.
    *
-   * @param klamm the cluster
+   * @param name the test's name
+   * @param clusters the clusters; those that have stopped are ignored
    * @return the test in progress
    */
-  public static TestRun start(Klamm klamm) {
-    if (klamm.isStopped()) {
-      return new TestRun(klamm, () -> {});
-    }
-    Baseline baseline = Baseline.current(klamm);
-    return new TestRun(klamm, () -> baseline.restore(klamm));
-  }
-
-  /** Undoes what a test class has done to the nodes and the clock, and heals its faults. */
-  static void finishClass(Klamm klamm) {
-    if (isIdle(klamm)) {
-      klamm.api().post("/v1/steps/end");
-      Baseline.initial(klamm).restore(klamm);
-    }
+  public static TestRun start(String name, Collection<Klamm> clusters) {
+    return new TestRun(Turn.takeOn(clusters, name));
   }
 
   /**
@@ -62,53 +34,38 @@ public final class TestRun {
    * @return the failure to throw instead, which has the same class
    */
   public Throwable diagnose(Throwable failure) {
-    return klamm.diagnose(failure);
-  }
-
-  /** Sets an action that {@link #finish} runs first. */
-  synchronized void onFinish(Runnable action) {
-    onFinish = action;
+    return turns.isEmpty() ? failure : turns.getFirst().klamm().diagnose(failure);
   }
 
   /**
-   * Writes a report if the test failed, heals all faults, and undoes what the test has done to the
-   * nodes and the clock. Does nothing if the cluster has stopped.
+   * Writes a report if the test failed, heals its faults, undoes what it has done to the nodes and
+   * the clock, and lets the next test start.
    *
-   * @param name the test's name
    * @param failure the test's failure, or null if it passed
-   * @throws AssertionError if the test passed, but a fault never fired
+   * @throws AssertionError if the test passed, but one of its faults never fired
    */
-  public synchronized void finish(String name, Throwable failure) {
-    onFinish.run();
-    RUNNING.remove(this);
-    checkOnce(name, failure);
-    if (error != null) {
-      throw error;
-    }
-    if (isIdle(klamm)) {
-      restore.run();
-    }
-    if (unfired != null) {
-      throw unfired;
-    }
+  public void finish(Throwable failure) {
+    finish(turns, failure);
   }
 
-  /** Keeps the failure for {@link #finish}, because Spring only logs the exceptions of listeners. */
-  synchronized void checkOnce(String name, Throwable failure) {
-    if (isChecked || klamm.isStopped()) {
+  /** Finishes every turn, even if that fails for one. */
+  private static void finish(List<Turn> turns, Throwable failure) {
+    if (turns.isEmpty()) {
       return;
     }
-    isChecked = true;
     try {
-      KlammExtension.end(klamm, name, failure);
-    } catch (AssertionError e) {
-      unfired = e;
-    } catch (RuntimeException e) {
-      error = e;
+      turns.getFirst().finish(failure);
+    } finally {
+      finish(turns.subList(1, turns.size()), failure);
     }
   }
 
-  private static boolean isIdle(Klamm klamm) {
-    return !klamm.isStopped() && RUNNING.stream().noneMatch(test -> test.klamm.equals(klamm));
+  /** Checks the test on a cluster that is about to stop. {@link #finish} throws the result. */
+  void check(Klamm klamm, Throwable failure) {
+    for (Turn turn : turns) {
+      if (turn.klamm().equals(klamm)) {
+        turn.check(failure);
+      }
+    }
   }
 }

@@ -47,8 +47,8 @@ class FindingsTest {
     // The end of a test keeps its findings, and the start of the next one clears them.
     klamm.end();
     assertEquals(DUPLICATE, klamm.findings().get(0).toString());
-    TestRun next = TestRun.start(klamm);
+    TestRun next = TestRun.start("next", List.of(klamm));
     assertEquals(List.of(), klamm.findings());
-    next.finish("next", null);
+    next.finish(null);
   }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -31,7 +32,7 @@ class SharedClusterTest {
     @RepeatedTest(2)
     void breaksTheCluster(Klamm klamm) {
       USED.add(klamm);
-      assertEquals(new Baseline(Set.of(1, 2, 3, 100), false, 1), Baseline.current(klamm));
+      assertEquals(new ClusterState(Set.of(1, 2, 3, 100), false, 1), ClusterState.of(klamm));
       Partition partition = klamm.partition("orders", 0);
       assertEquals(3, partition.isr().size());
       assertEquals(partition.replicas().get(0), partition.leader());
@@ -160,8 +161,10 @@ class SharedClusterTest {
     TopicRecord stored = klamm.records("orders", 0).get(0);
     assertEquals(List.of(stored), klamm.records("orders", 0, 1));
     assertEquals(List.of(stored), klamm.waitForRecords("orders", 1));
-    assertEquals(
-        new TopicRecord(0, 0, 0, "key", "a book", null, null, stored.headers(), 1234, "CreateTime", false), stored);
+    assertEquals(List.of(0, 0L, 0), List.of(stored.partition(), stored.offset(), stored.leaderEpoch()));
+    assertEquals(List.of("key", "a book"), List.of(stored.key(), stored.value()));
+    assertEquals(Arrays.asList(null, null), Arrays.asList(stored.keyBase64(), stored.valueBase64()));
+    assertEquals(List.of(1234L, "CreateTime", false), List.of(stored.timestamp(), stored.timestampType(), stored.control()));
     assertEquals("trace", stored.headers().get(0).key());
     assertArrayEquals(binary, stored.headers().get(0).valueBytes());
 

@@ -10,7 +10,6 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -52,8 +51,18 @@ class SpringExtensionTest {
     }
   }
 
+  @KlammTest(brokers = 1)
+  @SpringJUnitConfig(Empty.class)
+  @DirtiesContext(classMode = ClassMode.BEFORE_EACH_TEST_METHOD)
+  static class ReplacedBeforeTest {
+    @Test
+    void injects(Klamm klamm) {
+      klamm.on("Produce").drop();
+    }
+  }
+
   @ParameterizedTest
-  @ValueSource(classes = {KlammFirst.class, SpringFirst.class})
+  @ValueSource(classes = {KlammFirst.class, SpringFirst.class, ReplacedBeforeTest.class})
   void unfiredFaultFailsInAnyOrderOfAnnotations(Class<?> tests) {
     assertFailure(tests, "never fired");
   }
@@ -68,7 +77,7 @@ class SpringExtensionTest {
 
     @RepeatedTest(2)
     void breaksTheCluster(Klamm klamm) {
-      assertEquals(new Baseline(Set.of(1, 2, 3, 100), true, 1), Baseline.current(klamm));
+      assertEquals(new ClusterState(Set.of(1, 2, 3, 100), true, 1), ClusterState.of(klamm));
       assertTrue(klamm.snapshot().ready());
       assertEquals(3, klamm.partition("orders", 0).isr().size());
       klamm.broker(1).crash();
@@ -82,7 +91,7 @@ class SpringExtensionTest {
   static class NextClass {
     @Test
     void clusterIsHealthy(Klamm klamm) {
-      assertEquals(new Baseline(Set.of(1, 2, 3, 100), false, 1), Baseline.current(klamm));
+      assertEquals(new ClusterState(Set.of(1, 2, 3, 100), false, 1), ClusterState.of(klamm));
       assertEquals(3, klamm.partition("orders", 0).isr().size());
     }
   }
@@ -94,22 +103,24 @@ class SpringExtensionTest {
   }
 
   @SpringJUnitConfig(Empty.class)
-  @KlammTest(brokers = 2, shared = true)
-  static class KeepsState {
+  @KlammTest(brokers = 2)
+  static class StopsBrokerBeforeAll {
+    @BeforeAll
+    static void crash(Klamm klamm) {
+      assertTrue(klamm.broker(1).isUp());
+      klamm.broker(1).crash();
+    }
+
     @RepeatedTest(2)
-    void crashesOnce(Klamm klamm, RepetitionInfo repetition) {
-      if (repetition.getCurrentRepetition() == 1) {
-        assertTrue(klamm.broker(1).isUp());
-        klamm.broker(1).crash();
-      }
+    void brokerIsDown(Klamm klamm) {
       assertFalse(klamm.broker(1).isUp());
     }
   }
 
   @Test
-  void sharedClusterIsRestoredOnlyAfterClass() {
-    assertPasses(KeepsState.class, 2);
-    assertPasses(KeepsState.class, 2);
+  void brokerThatBeforeAllStoppedIsRestoredOnlyAfterClass() {
+    assertPasses(StopsBrokerBeforeAll.class, 2);
+    assertPasses(StopsBrokerBeforeAll.class, 2);
   }
 
   @SpringJUnitConfig(Empty.class)

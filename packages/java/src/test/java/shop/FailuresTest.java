@@ -50,8 +50,7 @@ class FailuresTest {
   void conditionsHaveADeadline(Klamm klamm) {
     AssertionError failure =
         assertThrows(AssertionFailedError.class, () -> klamm.waitUntil(() -> false, Duration.ofMillis(20)));
-    assertContains(failure, "was not met within 20ms");
-    assertContains(failure, "orders-0  leader ");
+    assertEquals("the condition was not met within 20ms", failure.getMessage());
     Duration soon = Duration.ofMillis(10);
     assertContains(
         assertThrows(AssertionFailedError.class, () -> klamm.waitUntil(() -> klamm.topic("no").internal(), soon)),

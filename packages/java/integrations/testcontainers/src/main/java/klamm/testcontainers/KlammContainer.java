@@ -2,11 +2,16 @@ package klamm.testcontainers;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import klamm.Klamm;
 import klamm.KlammOptions;
 import klamm.TestRun;
@@ -36,18 +41,19 @@ public abstract class KlammContainer<SELF extends KlammContainer<SELF>> extends 
     CONFLUENT
   }
 
+  /** JUnit Jupiter's unique id of a test class, which Testcontainers announces to a static container. */
+  private static final Pattern CLASS_ID = Pattern.compile(".*/\\[(nested-)?class[^/]*]");
+
   private final DockerImageName image;
   private final Vendor vendor;
   private final int clientPort;
   /** The files to copy, by their path in the container. */
   private final Map<String, Transferable> files = new LinkedHashMap<>();
+  /** The tests that Testcontainers has announced, by their id. */
+  private final Map<String, TestRun> tests = new ConcurrentHashMap<>();
 
   private Consumer<KlammOptions> options = ignored -> {};
   private volatile RunningService service;
-  /** The test or class that Testcontainers has announced, or null. */
-  private TestRun test;
-  /** The number of tests in progress that use this container as a Spring bean. */
-  private int beanTests;
 
   /**
    * Configures one broker with the defaults of Testcontainers.
@@ -165,34 +171,37 @@ public abstract class KlammContainer<SELF extends KlammContainer<SELF>> extends 
   }
 
   @Override
-  public synchronized void beforeTest(TestDescription description) {
-    test = service == null || beanTests > 0 ? null : TestRun.start(service.klamm());
+  public void beforeTest(TestDescription description) {
+    // The tests of a class take their own turns; see StaticContainerExtension.
+    if (!CLASS_ID.matcher(description.getTestId()).matches()) {
+      TestRun run = TestRun.start(description.getFilesystemFriendlyName(), clustersOf(List.of(this)));
+      tests.put(description.getTestId(), run);
+    }
   }
 
-  /** Writes a report if the test failed, and fails it if a fault never fired. */
+  /** Writes a report if the test or the class failed, and fails it if a fault never fired. */
   @Override
-  public synchronized void afterTest(TestDescription description, Optional<Throwable> failure) {
-    TestRun finished = test;
-    test = null;
-    if (finished != null) {
-      finished.finish(description.getFilesystemFriendlyName(), failure.orElse(null));
+  public void afterTest(TestDescription description, Optional<Throwable> failure) {
+    TestRun run = tests.remove(description.getTestId());
+    if (run != null) {
+      run.finish(failure.orElse(null));
+      return;
+    }
+    for (Klamm klamm : clustersOf(List.of(this))) {
+      failure.ifPresentOrElse(thrown -> klamm.report(description.getFilesystemFriendlyName(), thrown), klamm::end);
     }
   }
 
-  /** Starts a test that uses this bean, unless it is stopped or Testcontainers has announced a test. */
-  synchronized Optional<TestRun> startBeanTest() {
-    if (service == null || test != null) {
-      return Optional.empty();
+  /** Returns the clusters of the objects that are running klamm containers. */
+  static List<Klamm> clustersOf(Collection<?> containers) {
+    List<Klamm> clusters = new ArrayList<>();
+    for (Object candidate : containers) {
+      RunningService running = candidate instanceof KlammContainer<?> container ? container.service : null;
+      if (running != null) {
+        clusters.add(running.klamm());
+      }
     }
-    TestRun run = TestRun.start(service.klamm());
-    beanTests++;
-    return Optional.of(run);
-  }
-
-  /** Finishes a test that {@link #startBeanTest} has returned. */
-  synchronized void finishBeanTest(TestRun run, String name, Throwable failure) {
-    beanTests--;
-    run.finish(name, failure);
+    return clusters;
   }
 
   @Override

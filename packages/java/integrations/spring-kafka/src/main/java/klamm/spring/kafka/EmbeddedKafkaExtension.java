@@ -1,10 +1,13 @@
 package klamm.spring.kafka;
 
+import java.lang.reflect.Method;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import klamm.Klamm;
 import klamm.KlammTest;
+import klamm.SharedClusterExtension;
 import klamm.TestRun;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -17,12 +20,14 @@ import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.Store;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.test.context.EmbeddedKafka;
+import org.springframework.test.context.TestContext;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /**
@@ -30,7 +35,7 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
  * resolves parameters of type {@link Klamm}. JUnit loads it as a service, so it runs before
  * Spring's extensions.
  */
-public final class EmbeddedKafkaExtension
+public final class EmbeddedKafkaExtension extends SharedClusterExtension
     implements ExecutionCondition,
         TestInstancePreConstructCallback,
         BeforeAllCallback,
@@ -68,8 +73,20 @@ public final class EmbeddedKafkaExtension
   }
 
   @Override
+  protected List<Klamm> clustersOfFixture(ReflectiveInvocationContext<Method> method, ExtensionContext context) {
+    if (!isSelected(context) || !isSpringTest(context)) {
+      return ownCluster(context).stream().toList();
+    }
+    TestContext test = SpringInternals.testContext(context);
+    return test.hasApplicationContext()
+        ? List.of(test.getApplicationContext().getBean(BrokerCustomizer.CLUSTER_BEAN, Klamm.class))
+        : List.of();
+  }
+
+  @Override
   public void beforeEach(ExtensionContext context) {
-    ownCluster(context).ifPresent(klamm -> context.getStore(NAMESPACE).put(TestRun.class, TestRun.start(klamm)));
+    ownCluster(context)
+        .ifPresent(klamm -> context.getStore(NAMESPACE).put(TestRun.class, TestRun.start(name(context), List.of(klamm))));
   }
 
   @Override
@@ -85,8 +102,7 @@ public final class EmbeddedKafkaExtension
   public void afterEach(ExtensionContext context) {
     TestRun run = context.getStore(NAMESPACE).remove(TestRun.class, TestRun.class);
     if (run != null) {
-      String name = context.getRequiredTestClass().getName() + "." + context.getRequiredTestMethod().getName();
-      run.finish(name, context.getExecutionException().orElse(null));
+      run.finish(context.getExecutionException().orElse(null));
     }
   }
 

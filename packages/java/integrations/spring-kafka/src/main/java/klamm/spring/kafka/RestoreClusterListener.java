@@ -1,11 +1,12 @@
 package klamm.spring.kafka;
 
+import java.util.List;
 import klamm.Klamm;
 import klamm.TestRun;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.support.AbstractTestExecutionListener;
 
-/** Checks for unfired faults, writes the report and restores the cluster after each Spring test. */
+/** Makes the Spring tests of one cluster take turns, and checks and restores the cluster after each of them. */
 final class RestoreClusterListener extends AbstractTestExecutionListener {
   static final String ATTRIBUTE = TestRun.class.getName();
 
@@ -19,14 +20,15 @@ final class RestoreClusterListener extends AbstractTestExecutionListener {
   public void beforeTestMethod(TestContext test) {
     if (EmbeddedKafkaSelector.find(test.getTestClass()).isPresent()) {
       Klamm klamm = test.getApplicationContext().getBean(BrokerCustomizer.CLUSTER_BEAN, Klamm.class);
-      test.setAttribute(ATTRIBUTE, TestRun.start(klamm));
+      String name = test.getTestClass().getName() + "." + test.getTestMethod().getName();
+      test.setAttribute(ATTRIBUTE, TestRun.start(name, List.of(klamm)));
     }
   }
 
   @Override
   public void afterTestMethod(TestContext test) {
     if (test.removeAttribute(ATTRIBUTE) instanceof TestRun run) {
-      run.finish(test.getTestClass().getName() + "." + test.getTestMethod().getName(), test.getTestException());
+      run.finish(test.getTestException());
     }
   }
 }

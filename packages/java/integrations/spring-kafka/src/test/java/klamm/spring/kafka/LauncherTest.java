@@ -11,7 +11,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import klamm.Klamm;
+import klamm.TopicRecord;
 import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,6 +52,32 @@ class LauncherTest {
     String message = run(tests).getFailures().get(0).getException().getMessage();
     assertTrue(message.contains("never fired"), message);
     assertEquals(children, ProcessHandle.current().children().count(), "the cluster has stopped");
+  }
+
+  @EmbeddedKafka(topics = "orders", partitions = 1)
+  static class Scoped {
+    @BeforeAll
+    static void produceBeforeAll(Klamm klamm) {
+      klamm.produce("orders", "before all");
+    }
+
+    @RepeatedTest(2)
+    void omitsTheEarlierRecord(Klamm klamm) {
+      klamm.produce("orders", "own");
+      assertEquals(List.of("before all", "own"), klamm.waitForRecords("orders", 2).stream().map(TopicRecord::value).toList());
+    }
+  }
+
+  @SpringJUnitConfig(Empty.class)
+  @DirtiesContext
+  static class ScopedInContext extends Scoped {}
+
+  @ParameterizedTest
+  @ValueSource(classes = {Scoped.class, ScopedInContext.class})
+  void waitReturnsTheRecordOfBeforeAllButNotOfAnEarlierTest(Class<?> tests) {
+    TestExecutionSummary summary = run(tests);
+    assertEquals(List.of(), summary.getFailures().stream().map(TestExecutionSummary.Failure::getException).toList());
+    assertEquals(2, summary.getTestsSucceededCount());
   }
 
   @Test

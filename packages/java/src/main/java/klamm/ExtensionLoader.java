@@ -1,4 +1,4 @@
-package klamm.spring.kafka;
+package klamm;
 
 import java.util.HashMap;
 import java.util.List;
@@ -8,46 +8,55 @@ import org.junit.jupiter.api.extension.Extension;
 import org.junit.platform.engine.ConfigurationParameters;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestPlan;
-import org.springframework.util.ClassUtils;
 
 /**
- * Makes JUnit Jupiter load {@link EmbeddedKafkaExtension}, without enabling any other extension on
- * the class path. JUnit loads it as a service.
+ * Makes JUnit Jupiter load the extension of an integration, without enabling any other extension on
+ * the class path. The integration registers its subclass and its extension as services.
  */
-public final class ExtensionLoader implements TestExecutionListener {
+public abstract class ExtensionLoader implements TestExecutionListener {
   private static final String ENABLED = "junit.jupiter.extensions.autodetection.enabled";
   private static final String INCLUDE = "junit.jupiter.extensions.autodetection.include";
-  private static final String EXTENSION = "klamm.spring.kafka.EmbeddedKafkaExtension";
 
+  private final String extension;
+  private final String warning;
   /** The previous value of each system property that was set, or null if it had none. */
   private final Map<String, String> previous = new HashMap<>();
 
-  /** Called by JUnit. */
-  public ExtensionLoader() {}
+  /**
+   * Creates a loader.
+   *
+   * @param extension the name of the extension's class
+   * @param warning what happens if JUnit does not load the extension. The setting that loads it is appended
+   */
+  protected ExtensionLoader(String extension, String warning) {
+    this.extension = extension;
+    this.warning = warning;
+  }
 
   @Override
   public void testPlanExecutionStarted(TestPlan plan) {
-    if (!EmbeddedKafkaSelector.isEnabled()) {
+    if (!Failure.isOnClasspath("org.junit.jupiter.api.extension.Extension")) {
       return;
     }
     ConfigurationParameters config = plan.getConfigurationParameters();
     if (config.getBoolean(ENABLED).orElse(false)) {
-      config.get(INCLUDE).ifPresent(included -> set(INCLUDE, included + "," + EXTENSION));
+      config.get(INCLUDE).ifPresent(included -> set(INCLUDE, included + "," + extension));
       return;
     }
     List<String> others = supportsInclude() ? List.of() : otherExtensions();
     if (others.isEmpty()) {
       set(ENABLED, "true");
-      set(INCLUDE, EXTENSION);
+      set(INCLUDE, extension);
     }
     // The launcher's own parameters take precedence over system properties.
     if (!config.getBoolean(ENABLED).orElse(false)) {
       String message =
-          "@EmbeddedKafka classes without an application context run on Apache Kafka; to run them on klamm, set "
+          warning
+              + ", set "
               + ENABLED
               + "=true"
               + (others.isEmpty() ? "" : ", which also enables " + others + ", or use JUnit 5.12 or later");
-      System.getLogger("klamm").log(System.Logger.Level.WARNING, message);
+      Client.warn(message);
     }
   }
 
@@ -70,13 +79,13 @@ public final class ExtensionLoader implements TestExecutionListener {
 
   /** Returns whether this is JUnit 5.12 or later, which added this class and {@link #INCLUDE}. */
   private static boolean supportsInclude() {
-    return ClassUtils.isPresent("org.junit.jupiter.api.extension.PreInterruptCallback", null);
+    return Failure.isOnClasspath("org.junit.jupiter.api.extension.PreInterruptCallback");
   }
 
   private static List<String> otherExtensions() {
     return ServiceLoader.load(Extension.class).stream()
         .map(provider -> provider.type().getName())
-        .filter(name -> !name.equals(EXTENSION))
+        .filter(name -> !name.startsWith("klamm."))
         .toList();
   }
 }

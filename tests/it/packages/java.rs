@@ -29,22 +29,21 @@ fn run_maven(name: &str, arguments: &[&str], classes: &[&str]) {
     }
 }
 
+/// One build tests the package, its integrations and `examples/spring`, so each is compiled and tested once.
 #[test]
-fn the_java_package_passes_its_tests() {
+fn package_integrations_and_spring_example_pass_their_tests() {
     if toolchain::skip("the Java package", &java::PROGRAMS) {
         return;
     }
-    let (_, _alone) = java::package().unwrap();
-    run_maven("java-package", &["--projects", ":klamm-junit5", "verify"], &["shop.OrdersTest"]);
-}
-
-#[test]
-fn integrations_pass_their_tests() {
-    if toolchain::skip("the Java integrations", &java::PROGRAMS) {
-        return;
+    let mut arguments = vec!["verify"];
+    let mut classes = vec!["shop.OrdersTest"];
+    classes.extend(CLASSES);
+    if !toolchain::skip("examples/spring", &["pg_isready"]) {
+        arguments.push("-Pexample");
+        classes.push("billing.BillingTest");
     }
     let (_, _alone) = java::package().unwrap();
-    run_maven("java-integrations", &["verify"], &CLASSES);
+    run_maven("java-package", &arguments, &classes);
 }
 
 /// Runs the classes that were compiled for the latest versions, without compiling them again.

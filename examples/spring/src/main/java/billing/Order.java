@@ -1,0 +1,4 @@
+package billing;
+
+/** The value of a record in {@code orders}. */
+record Order(String id, long cents) {}

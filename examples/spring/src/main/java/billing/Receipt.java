@@ -1,0 +1,4 @@
+package billing;
+
+/** The value of a record in {@code receipts}. */
+record Receipt(String orderId, long cents) {}

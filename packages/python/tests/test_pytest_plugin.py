@@ -45,7 +45,8 @@ def test_failures_are_failures_of_the_test(pytester, monkeypatch):
     outcome.assert_outcomes(failed=2)
     # The traceback shows only the test's own line.
     outcome.stdout.no_fnmatch_line("*def run(*")
-    outcome.stdout.fnmatch_lines(["*it never fired*", "*expected  partitions 7*", "t-0  leader*"])
+    outcome.stdout.fnmatch_lines(["*it never fired*", "*expected  partitions 7*"])
+    outcome.stdout.no_fnmatch_line("nodes  1 up*")
 
 
 def test_invalid_marker_is_an_error(pytester):

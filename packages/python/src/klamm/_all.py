@@ -6,6 +6,7 @@ from klamm._errors import (
     BinaryNotFoundError,
     BrokerIdNotRegisteredError,
     ClusterDeadError,
+    DecodeError,
     ExpectationError,
     GroupIdNotFoundError,
     ImpossibleError,
@@ -21,6 +22,7 @@ from klamm._errors import (
     NodeFailedError,
     RefusedError,
     ReplicaNotAvailableError,
+    SchemaRegistryError,
     StartError,
     TopicAlreadyExistsError,
     UnknownTopicOrPartitionError,
@@ -33,6 +35,8 @@ from klamm._generated import Kept as kept
 from klamm._generated import Placed as placed
 from klamm._line import Line
 from klamm._node import Node
+from klamm._produce import NewRecord, RecordMetadata
+from klamm._record import Record
 from klamm._requests import AppliedFault, SentRequest
 from klamm._schema_registry import SchemaRegistryRequests
 from klamm._state import (
@@ -43,7 +47,6 @@ from klamm._state import (
     NodeState,
     Offset,
     Partition,
-    Record,
     Snapshot,
     Topic,
     TopicPartition,
@@ -60,6 +63,7 @@ __all__ = [
     "Clock",
     "Cluster",
     "ClusterDeadError",
+    "DecodeError",
     "Event",
     "ExpectationError",
     "Fault",
@@ -81,15 +85,18 @@ __all__ = [
     "Log",
     "Member",
     "MetricNotFoundError",
+    "NewRecord",
     "Node",
     "NodeFailedError",
     "NodeState",
     "Offset",
     "Partition",
     "Record",
+    "RecordMetadata",
     "RefusedError",
     "ReplicaNotAvailableError",
     "Requests",
+    "SchemaRegistryError",
     "SchemaRegistryRequests",
     "SentRequest",
     "Snapshot",

@@ -17,7 +17,9 @@ from klamm._running_test import RunningTest
 __tracebackhide__ = True
 TIMEOUT_VARIABLE = "KLAMM_TIMEOUT_SECONDS"
 #: The requests whose duration the caller chooses. They run for as long as the cluster responds.
-LONG_REQUESTS = ("/v1/steps", "/v1/steps/play", "/v1/clock/advance")
+LONG_REQUESTS = ("/v1/steps", "/v1/steps/play", "/v1/clock/advance", "/v1/tests")
+#: The ends of the paths that write and wait for records. These requests have their own timeouts.
+RECORD_REQUESTS = ("/produce", "/poll", "/records/clear")
 
 
 def call_timeout() -> int:
@@ -53,6 +55,8 @@ class Api:
         self._timeout = timeout
         #: The origin of each fault, by its ID.
         self.fault_origins: dict[int, Origin] = {}
+        #: The number of requests that may have changed the cluster, apart from its records.
+        self.changes = 0
 
     def get(self, *path: object, **query: object) -> Any:
         """Sends a GET request."""
@@ -122,6 +126,9 @@ class Api:
         source: str | None,
     ) -> tuple[HTTPConnection, HTTPResponse]:
         url = "/v1/" + "/".join(quote(str(part), safe="") for part in path)
+        is_about_records = method == "POST" and url.endswith(RECORD_REQUESTS)
+        if method != "GET" and not is_about_records:
+            self.changes += 1
         params = {name: _text(value) for name, value in query.items() if value is not None}
         if params:
             url += "?" + urlencode(params)
@@ -133,7 +140,7 @@ class Api:
                 headers["Klamm-Source"] = source
             connection.request(method, url, sent, headers)
             socket = connection.sock
-            if url in LONG_REQUESTS or "timeout" in params:
+            if url in LONG_REQUESTS or is_about_records or "timeout" in params:
                 self._await_response(connection)
             response = connection.getresponse()
             if response.status < 400:

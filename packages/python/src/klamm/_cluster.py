@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import inspect
 import os
 import sys
+import threading
 import time
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -15,11 +15,12 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
-from klamm import _binary, _findings, _report
+from klamm import _binary, _findings, _register_schema, _report
 from klamm._api import Api, call_timeout
 from klamm._arguments import ServeArguments, plain
 from klamm._client_config import Client, client_config
 from klamm._clock import Clock
+from klamm._conditions import evaluated
 from klamm._errors import (
     BrokerIdNotRegisteredError,
     ClusterDeadError,
@@ -36,10 +37,15 @@ from klamm._generated import Expected, Kept, Placed
 from klamm._line import Line, Scalar, Time, as_time, seconds
 from klamm._node import Node
 from klamm._process import Process
+from klamm._produce import Produce
 from klamm._recipes import Recipes
+from klamm._record import Record
+from klamm._register_schema import SchemaType
+from klamm._running_test import RunningTest
 from klamm._schema_registry import SchemaRegistryRequests
+from klamm._scopes import Scopes
 from klamm._session import Session
-from klamm._state import Event, Group, Partition, Record, Snapshot, Topic, known
+from klamm._state import Event, Group, Partition, Snapshot, Topic, known
 from klamm._steps import StepRunner
 from klamm._waits import Waits
 
@@ -55,7 +61,7 @@ SKIPS = ("SkipTest", "Skipped")
 NO_FAILURES = ("GeneratorExit", "SystemExit", *SKIPS)
 
 
-class Cluster(Recipes, Waits):
+class Cluster(Produce, Recipes, Waits):
     """A Kafka-compatible cluster for a test.
 
     It runs for the duration of a `with` or `async with` block, or from `start()` to `close()`, and
@@ -218,9 +224,11 @@ class Cluster(Recipes, Waits):
     def _configure(self, arguments: ServeArguments, shared: bool) -> None:
         self._arguments = arguments.to_list()
         self._shared = shared
+        self._registry_credentials = arguments.first_user()
         self._writes = arguments.may_write_files()
         self._process: Process | None = None
         self._connection: Api | None = None
+        self._running_scopes: Scopes | None = None
 
     def start(self) -> Cluster:
         """Starts the cluster and waits until it is ready."""
@@ -230,6 +238,7 @@ class Cluster(Recipes, Waits):
         process = Process.start(_binary.find(), self._arguments, self._writes)
         self._process = process
         self._connection = Api(process.ready["http"], process.status, timeout, process.reports)
+        self._running_scopes = Scopes(self._connection)
         try:
             for warning in process.warnings:
                 warnings.warn(warning, KlammWarning, stacklevel=2)
@@ -238,7 +247,36 @@ class Cluster(Recipes, Waits):
             self.abandon()
             raise
         _report.active_clusters[self] = ""
+        if self._shared and RunningTest.current:
+            RunningTest.current.begin_on(self)
         return self
+
+    @contextlib.contextmanager
+    def for_test(self, name: str) -> Iterator[Cluster]:
+        """Runs a `with` block as one test on a shared cluster. pytest tests do not need this.
+
+        Tests take turns, so this blocks while another thread's test runs. A nested block on the
+        same thread is an inner test. Waits for records and findings omit what other tests did.
+
+        At the end of the block, a failure is reported, and the cluster is restored. Raises
+        ExpectationError if a fault of the test never fired.
+        """
+        scopes = self._scopes
+        scope = scopes.begin(name, threading.current_thread())
+        try:
+            yield self
+            if self.started and scopes.is_running(scope):
+                self.end()
+        except BaseException as failure:
+            self._print_failure(name, failure)
+            raise
+        finally:
+            if self.started:
+                scopes.end(scope)
+
+    def include_earlier_tests(self) -> None:
+        """Makes this test's waits, findings and failure output include what earlier tests did."""
+        self._api.post("tests", "include-earlier")
 
     def end(self) -> None:
         """Heals all faults and frees the names defined by steps. The cluster keeps running.
@@ -287,6 +325,8 @@ class Cluster(Recipes, Waits):
             self._process.end()
         self._process = None
         _report.active_clusters.pop(self, None)
+        if RunningTest.current:
+            RunningTest.current.forget(self)
 
     def report(self, test: str, message: str | None = None) -> None:
         """Prints the findings, and writes `klamm-report/TEST.html` if reports are enabled.
@@ -311,14 +351,12 @@ class Cluster(Recipes, Waits):
 
         Findings report lost, duplicated, skipped and redelivered records, among others. Errors come
         first, then warnings, then notes. Raises `KlammError` if they are incomplete or unavailable.
+        On a shared cluster, those of earlier tests are omitted.
         """
         return _findings.fetch(self._api)
 
     def clear_findings(self) -> None:
-        """Omits the findings so far from later results.
-
-        The pytest plugin calls this before each test on a shared cluster.
-        """
+        """Omits the findings so far from later results."""
         self._api.post("findings", "clear")
 
     def assert_no_findings(self, allow: str | Iterable[str] = ()) -> None:
@@ -370,13 +408,16 @@ class Cluster(Recipes, Waits):
             failure = unfired
             raise
         finally:
-            if (
-                failure is not None
-                and type(failure).__name__ not in NO_FAILURES
-                and (message := self._report(test, _report.text(failure), failure))
-            ):
-                print(message, file=sys.stderr)
+            if failure is not None:
+                self._print_failure(test, failure)
             self.abandon()
+
+    def _print_failure(self, test: str, failure: BaseException) -> None:
+        """Reports the exception that has left a `with` block, if it is a failure."""
+        if type(failure).__name__ in NO_FAILURES:
+            return
+        if message := self._report(test, _report.text(failure), failure):
+            print(message, file=sys.stderr)
 
     @property
     def started(self) -> bool:
@@ -388,6 +429,12 @@ class Cluster(Recipes, Waits):
         if self._process is None or self._connection is None:
             raise ClusterDeadError("the cluster is not running: use `with` or call start()")
         return self._connection
+
+    @property
+    def _scopes(self) -> Scopes:
+        if self._process is None or self._running_scopes is None:
+            raise ClusterDeadError("the cluster is not running: use `with` or call start()")
+        return self._running_scopes
 
     @property
     def bootstrap_servers(self) -> str:
@@ -406,6 +453,17 @@ class Cluster(Recipes, Waits):
         if "schema_registry" not in self._ready:
             raise KlammError("the cluster has no Schema Registry; pass schema_registry=True")
         return str(self._ready["schema_registry"])
+
+    def register_schema(
+        self, subject: str, schema: str | Mapping[str, Any], type: SchemaType = "AVRO"
+    ) -> int:
+        """Registers a schema as the next version of a subject, and returns the schema's id.
+
+        Raises `SchemaRegistryError` with the registry's message if the schema is invalid or
+        incompatible. If the cluster has users, the first one sends the request.
+        """
+        url, credentials = self.schema_registry_url, self._registry_credentials
+        return _register_schema.register(url, credentials, subject, schema, type)
 
     def listener(self, name: str) -> str:
         """Returns the `bootstrap.servers` of an additional listener."""
@@ -461,7 +519,8 @@ class Cluster(Recipes, Waits):
     def on(self, api: str | None = None) -> Requests:
         """Starts building a request fault: `on("Produce").topic("orders").nth(1).drop()`.
 
-        `api` is the Kafka API name. Omit it to match every request.
+        `api` is the Kafka API name. Omit it to match every request. In a client id, a group or a
+        transactional id, `*` matches any characters.
         """
         return Requests(self.faults, api, {})
 
@@ -524,6 +583,13 @@ class Cluster(Recipes, Waits):
     def delete_topic(self, name: str) -> None:
         """Deletes a topic."""
         self._api.delete("topics", name)
+
+    def clear_topics(self, *topics: str) -> None:
+        """Deletes the records of the given topics, or else of all but Kafka's internal topics.
+
+        Offsets continue, and clients stay connected.
+        """
+        self._api.post("records", "clear", body={"topics": topics})
 
     def records(
         self,
@@ -590,7 +656,7 @@ class Cluster(Recipes, Waits):
         while True:
             why: Exception | None = None
             try:
-                if given := _evaluate(condition):
+                if given := evaluated(condition(), "wait_until"):
                     return given
             except (AssertionError, RefusedError) as error:
                 why = error
@@ -653,24 +719,6 @@ class Cluster(Recipes, Waits):
 def _real_time() -> float:
     """Returns monotonic seconds. Unlike `time.monotonic`, freezegun does not replace this clock."""
     return time.clock_gettime(time.CLOCK_MONOTONIC)
-
-
-def _evaluate[T](condition: Callable[[], T]) -> T:
-    """Calls a condition, and rejects results that are truthy before they have been evaluated."""
-    result = condition()
-    if inspect.isawaitable(result):
-        if inspect.iscoroutine(result):
-            result.close()
-        raise TypeError(
-            "the condition returned an awaitable, which wait_until cannot await; pass a "
-            "synchronous function, and in an async test use "
-            "`await asyncio.to_thread(cluster.wait_until, condition)`"
-        )
-    if inspect.isgenerator(result) or inspect.isasyncgen(result):
-        raise TypeError(
-            "the condition returned a generator, which is always truthy; wrap it in list() or any()"
-        )
-    return result
 
 
 def _check_version(of_binary: str) -> None:

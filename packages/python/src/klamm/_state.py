@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 from dataclasses import dataclass, field, fields
 from typing import Any
 
@@ -154,55 +153,6 @@ class NodeState:
     state: str
     up: bool
     fenced: bool | None
-
-
-@dataclass(frozen=True)
-class Record:
-    """A record stored in a log."""
-
-    offset: int
-    leader_epoch: int
-    #: The key and value as strings.
-    key: str | None
-    value: str | None
-    #: The key and value in base64, if they are binary.
-    key_base64: str | None
-    value_base64: str | None
-    #: Whether the record is a transaction marker.
-    control: bool
-    #: The timestamp in milliseconds since the Unix epoch, or -1 if the record has none.
-    timestamp: int = field(default=-1, compare=False)
-    #: `CreateTime` or `LogAppendTime`.
-    timestamp_type: str = field(default="CreateTime", compare=False)
-    #: The headers as pairs of key and value, in order.
-    headers: list[tuple[str, bytes | None]] = field(default_factory=list, compare=False)
-    #: The index of the record's partition.
-    partition: int = field(default=-1, compare=False)
-
-    @staticmethod
-    def of(response: dict[str, Any]) -> Record:
-        """Parses a control API response."""
-        headers = [
-            (header["key"], _exact_bytes(header["value"], header["value_base64"]))
-            for header in response.get("headers", [])
-        ]
-        return known(Record, response, headers=headers)
-
-    @property
-    def key_bytes(self) -> bytes | None:
-        """The key, exactly as it was produced."""
-        return _exact_bytes(self.key, self.key_base64)
-
-    @property
-    def value_bytes(self) -> bytes | None:
-        """The value, exactly as it was produced, or `None` for a tombstone."""
-        return _exact_bytes(self.value, self.value_base64)
-
-
-def _exact_bytes(text: str | None, encoded: str | None) -> bytes | None:
-    if encoded is not None:
-        return base64.b64decode(encoded)
-    return None if text is None else text.encode()
 
 
 @dataclass(frozen=True)

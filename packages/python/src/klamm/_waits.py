@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from collections.abc import Callable
+from operator import attrgetter
 
 from klamm._api import Api
+from klamm._conditions import evaluated
 from klamm._line import Time, as_time
-from klamm._state import Record
+from klamm._record import Record
 
 __tracebackhide__ = True
 
@@ -22,13 +25,35 @@ class Waits(ABC):
     @abstractmethod
     def _api(self) -> Api: ...
 
-    def wait_for_records(self, topic: str, count: int, timeout: Time = "30s") -> list[Record]:
+    def wait_for_records(
+        self,
+        topic: str,
+        count: int,
+        timeout: Time = "30s",
+        *,
+        where: Callable[[Record], object] | None = None,
+    ) -> list[Record]:
         """Waits until a topic has at least `count` records that a `read_committed` consumer would
         read. Returns the records of all partitions, sorted by partition and offset.
+
+        On a shared cluster, the records of other tests are omitted.
+
+        where: counts and returns only the records that meet this condition. It is called once for
+            each record, and its exception ends the wait.
         """
-        path = ("topics", topic, "committed-records")
-        records = self._api.get(*path, count=count, timeout=as_time(timeout))
-        return [Record.of(record) for record in records]
+        request = {"count": count, "has_condition": where is not None, "timeout": as_time(timeout)}
+        matches: list[Record] = []
+        cursor = None
+        while True:
+            progress = {"matched": len(matches), "cursor": cursor}
+            page = self._api.post("topics", topic, "poll", body=request | progress)
+            for record in map(Record.of, page["records"]):
+                if where is None or evaluated(where(record), "wait_for_records"):
+                    matches.append(record)
+            cursor = page["cursor"]
+            if page["complete"] and len(matches) >= count:
+                matches.sort(key=attrgetter("partition", "offset"))
+                return matches
 
     def wait_until_consuming(self, group: str, topic: str, timeout: Time = "30s") -> None:
         """Waits until a group will receive the next record of every partition of a topic, even with

@@ -3,7 +3,7 @@
     @pytest.mark.klamm(brokers=1, topics=["orders"])
     def test_orders(klamm): ...
 
-A failed test prints the findings and the state of every cluster that it uses, and writes reports.
+A failed test prints the findings of every cluster that it uses, and writes reports.
 """
 
 from __future__ import annotations
@@ -75,39 +75,64 @@ def klamm_session_options() -> dict[str, Any]:
 
 
 @pytest.fixture(scope="session")
-def klamm_session(klamm_session_options: dict[str, Any]) -> Iterator[Cluster]:
-    """A cluster for all tests. Its faults, nodes and clock are restored after each test."""
+def klamm_session(
+    request: pytest.FixtureRequest, klamm_session_options: dict[str, Any]
+) -> Iterator[Cluster]:
+    """A cluster for all tests. No test sees the records, findings or faults of another."""
     from klamm import Cluster
 
     options: dict[str, Any] = {**klamm_session_options, "shared": True}
     cluster = Cluster(**options).start()
     try:
         yield cluster
+        session = request.session
+        # The faults that fixtures have injected outside any test must fire in a run that passes.
+        if not session.testsfailed and session.exitstatus != pytest.ExitCode.INTERRUPTED:
+            cluster.close()
     finally:
         cluster.abandon()
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object]:
-    """Records which fixture started a cluster, to find the tests that use it."""
+    """Runs a function-scoped fixture inside the test, and any other outside it.
+
+    Also records which fixture started a cluster, to find the tests that use it.
+    """
     before, test = set(_report.active_clusters), RunningTest.current
-    if fixturedef.scope != "function":
-        RunningTest.current = None
-    yield
-    RunningTest.current = test
+    if test is None:
+        yield
+    elif fixturedef.scope == "function":
+        # pytest has set up the fixtures of wider scopes, except for those of `getfixturevalue`.
+        _activate(test)
+        yield
+    else:
+        with test.suspended():
+            yield
+        _begin_on_shared_clusters(test)
     for cluster in _report.active_clusters.keys() - before:
         # This fixture may have looked up the one that started the cluster.
         _report.active_clusters[cluster] = _report.active_clusters[cluster] or fixturedef.argname
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_runtest_setup() -> None:
-    """Clears the findings of earlier tests on the shared clusters."""
-    RunningTest.current = RunningTest()
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
+    """Tracks the test, and begins it after the setup if it has no function-scoped fixture."""
+    test = RunningTest.current = RunningTest(item.nodeid)
+    yield
+    _activate(test)
+
+
+def _activate(test: RunningTest) -> None:
+    # A fixture can also be looked up during the teardown, when the test has ended.
+    if not test.has_ended:
+        test.is_active = True
+        _begin_on_shared_clusters(test)
+
+
+def _begin_on_shared_clusters(test: RunningTest) -> None:
     for cluster in _shared_clusters():
-        # A proxy has no findings, and a cluster that has died fails the tests that use it.
-        with contextlib.suppress(KlammError):
-            cluster.clear_findings()
+        test.begin_on(cluster)
 
 
 @pytest.hookimpl(trylast=True)
@@ -128,13 +153,16 @@ def _has_fault_of_current_test(cluster: Cluster) -> bool:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_teardown(item: pytest.Item) -> None:
-    """Restores the shared clusters first, so that the test's fixtures can close their clients."""
-    if test := RunningTest.current:
-        test.was_interrupted = not test.has_passed
+    """Ends the test on the shared clusters first, so that its fixtures can close their clients."""
+    test = RunningTest.current
+    if test is None:
+        return
+    test.was_interrupted = not test.has_passed
+    test.is_active, test.has_ended = False, True
     for cluster in _shared_clusters():
         try:
             # A test that failed has not been checked for unfired faults, and need not be.
-            cluster._api.post("restore")
+            test.end_on(cluster)
         except KlammError as error:
             # Raising it here would skip the teardown of the fixtures. A skipped test has none, and
             # pytest rejects a finalizer for it.
@@ -156,7 +184,7 @@ def _shared_clusters() -> list[Cluster]:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, Result[pytest.TestReport]]:
-    """Adds each cluster's state and log to a failed test's output, and writes its report."""
+    """Adds each cluster's findings and log to a failed test's output, and writes its report."""
     outcome = yield
     if outcome.excinfo is not None:
         return
@@ -168,8 +196,8 @@ def pytest_runtest_makereport(
             message = cluster._report(item.nodeid, call.excinfo.exconly(), call.excinfo.value)
             if message and _add_to_failure(report, message):
                 message = None
-            parts = [_state(cluster), cluster._take_log(), message]
-            report.sections.append(("klamm", "\n".join(filter(None, parts))))
+            if text := "\n".join(filter(None, [cluster._take_log(), message])):
+                report.sections.append(("klamm", text))
     else:
         # Delete the reports of `with` blocks whose failure was expected.
         for file in _report.written:
@@ -198,10 +226,3 @@ def _clusters(item: pytest.Item) -> list[Cluster]:
 def _fixtures(item: pytest.Item) -> Sequence[str]:
     """Returns the names of a test's fixtures. Only its request has those of `getfixturevalue`."""
     return getattr(getattr(item, "_request", None) or item, "fixturenames", ())
-
-
-def _state(cluster: Cluster) -> str:
-    try:
-        return str(cluster.snapshot())
-    except KlammError as error:
-        return str(error)

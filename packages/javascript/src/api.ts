@@ -9,7 +9,9 @@ type Query = Record<string, string | number | boolean | undefined>;
 
 const TIMEOUT_VARIABLE = "KLAMM_TIMEOUT_SECONDS";
 /** The requests whose duration the caller chooses. They run for as long as the cluster responds. */
-const LONG_REQUESTS = ["/v1/steps", "/v1/steps/play", "/v1/clock/advance"];
+const LONG_REQUESTS = ["/v1/steps", "/v1/steps/play", "/v1/clock/advance", "/v1/tests"];
+/** The paths that write and wait for records. These requests have their own timeouts. */
+const RECORD_REQUESTS = /\/(produce|poll|records\/clear)$/;
 
 /** Returns the timeout of a call, in seconds. */
 export function callTimeout(): number {
@@ -72,9 +74,14 @@ export class Api {
   }
 
   async #json<T>(method: string, path: (string | number)[], query: Query, body?: object): Promise<T> {
+    return camel(await this.json(method, path, query, body)) as T;
+  }
+
+  /** Sends a request, and returns the response with the control API's own field names. */
+  async json<T>(method: string, path: (string | number)[], query: Query, body?: object): Promise<T> {
     const source = this.reports && method !== "GET" ? sourceOf(new Error()) : undefined;
     const response = await this.#read(await this.#send(method, path, query, body, source));
-    return camel(JSON.parse(response.toString())) as T;
+    return JSON.parse(response.toString()) as T;
   }
 
   async #read(response: IncomingMessage): Promise<Buffer> {
@@ -99,6 +106,8 @@ export class Api {
     for (const [name, value] of Object.entries(query)) {
       if (value !== undefined) url.searchParams.set(name, String(value));
     }
+    const isAboutRecords = method === "POST" && RECORD_REQUESTS.test(url.pathname);
+    const isLong = LONG_REQUESTS.includes(url.pathname) || isAboutRecords || "timeout" in query;
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const headers = { "Content-Type": "application/json", ...(source && { "Klamm-Source": source }) };
       // Each request uses its own connection, without keep-alive.
@@ -109,7 +118,7 @@ export class Api {
       // The timeout of a socket is not affected by fake timers.
       outgoing.once("socket", (socket) => {
         socket.setTimeout(timeoutMs).on("timeout", () => {
-          if (incoming === undefined && (LONG_REQUESTS.includes(url.pathname) || "timeout" in query)) {
+          if (incoming === undefined && isLong) {
             this.get(["cluster"]).then(() => socket.setTimeout(timeoutMs), fail);
           } else {
             this.#timeoutError().then(fail);

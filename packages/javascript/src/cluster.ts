@@ -20,11 +20,14 @@ import { type Analysis, appendTo, type Finding, summarize } from "./findings.js"
 import { Line, type Many, milliseconds, type Scalar, type Time } from "./line.js";
 import { Node } from "./node.js";
 import { KlammProcess } from "./process.js";
+import { NewRecord, type ProduceOptions, produceAll, type RecordMetadata } from "./produce.js";
 import { Recipes } from "./recipes.js";
-import { type RecordsOptions, readRecords, waitForRecords } from "./records.js";
+import { type RecordsOptions, readRecords, type WaitForRecordsOptions, waitForRecords } from "./records.js";
+import { registerSchema, type SchemaType } from "./register-schema.js";
 import { saveReport } from "./report.js";
-import { failAlongside, type TestContext, testOf, watchInterruption } from "./runner.js";
+import { failAlongside, type Test, type TestContext, testOf, watchInterruption } from "./runner.js";
 import { SchemaRegistryRequests } from "./schema-registry.js";
+import { Scopes } from "./scopes.js";
 import { endSession, playSteps, runSteps } from "./session.js";
 import { EXPLORE_DIR, type RunSettings, type Settings, settingsOf } from "./settings.js";
 import { sourceOf } from "./source.js";
@@ -46,13 +49,21 @@ import { poll, type Truthy } from "./wait.js";
 export class Cluster extends Recipes implements AsyncDisposable {
   #api: Api | undefined;
   #cancelFinalCheck: (() => void) | undefined;
+  readonly #scopes: Scopes;
+  /** The first user as `NAME:PASSWORD`. */
+  readonly #registryCredentials: string | undefined;
+  /** The errors of tests that have been reported. Several hooks can end the same test. */
+  readonly #reported = new WeakSet<object>();
 
   private constructor(
     private readonly serve: KlammProcess,
     timeoutSeconds: number,
+    users: Settings["users"] = {},
   ) {
     super();
     this.#api = new Api(serve.ready.http, () => serve.status(), timeoutSeconds, serve.reports);
+    this.#scopes = new Scopes(this.#api, (outcome, context) => this.#check(outcome, context));
+    this.#registryCredentials = Object.entries(users)[0]?.join(":");
   }
 
   /**
@@ -71,7 +82,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
     const timeoutSeconds = callTimeout();
     const exploreDir = (settings as RunSettings)[EXPLORE_DIR];
     const serve = await KlammProcess.start(findBinary(), settingsOf(settings), writes, exploreDir);
-    const cluster = new Cluster(serve, timeoutSeconds);
+    const cluster = new Cluster(serve, timeoutSeconds, users);
     try {
       checkVersion((await cluster.api.get<ClusterState>(["cluster"])).klammVersion);
     } catch (error) {
@@ -95,6 +106,27 @@ export class Cluster extends Recipes implements AsyncDisposable {
   }
 
   /**
+   * Begins a test on a shared cluster: `beforeEach((t) => cluster.forTest(t))`, or in Jest,
+   * `beforeEach(() => cluster.forTest())`. Waits for records and findings then omit what other tests did.
+   *
+   * After the test, klamm fails it if one of its faults never fired, reports a failure, and restores the cluster.
+   * With runners other than node:test, Vitest and Jest 30, call `restore()` to end the test.
+   *
+   * Tests take turns, so this waits while another test runs, which counts against the timeout of the calling hook or
+   * test. A subtest of node:test is an inner test, which runs within its parent's turn. Jest runs no hooks for
+   * `test.concurrent`, so such a test must call this itself.
+   */
+  async forTest(test?: TestContext): Promise<void> {
+    if (this.#api === undefined) throw closedError();
+    await this.#scopes.begin(test);
+  }
+
+  /** Makes this test's waits, findings and failure output include what earlier tests did. */
+  async includeEarlierTests(): Promise<void> {
+    await this.api.post(["tests", "include-earlier"]);
+  }
+
+  /**
    * Heals all faults and frees the names defined by steps. The cluster keeps running. If the test
    * has failed, writes a report first.
    *
@@ -102,25 +134,35 @@ export class Cluster extends Recipes implements AsyncDisposable {
    * @throws ExpectationError if a fault never fired and was not marked with `mayNotFire()`
    */
   async end(test?: TestContext): Promise<void> {
-    const { name, failure, shown } = testOf(test);
-    if (failure !== undefined) await this.#explain(name, failure, shown ?? failure);
+    const hasMissedItsTurn = this.#scopes.toEnd(test)?.isWaiting;
+    if (!hasMissedItsTurn) await this.#check(testOf(test), test);
+  }
+
+  async #check({ name, failure, shown = failure }: Test, test?: TestContext): Promise<void> {
+    if (failure !== undefined && !this.#reported.has(Object(shown))) {
+      this.#reported.add(Object(shown));
+      await this.#explain(name, failure, shown);
+    }
     const message = await endSession(this.api);
     // Report only the first failure.
     if (message === undefined || failure !== undefined) return;
     const isSkipped = watchInterruption(test)();
     if (isSkipped) return;
     const unfired = new ExpectationError(message);
+    this.#reported.add(unfired);
     await this.report(name, unfired);
     throw unfired;
   }
 
   /**
    * Calls `end`, then starts all nodes and lets the clock run at normal speed, even if `end` throws.
-   * Topics, groups and connections remain. Call this in `afterEach` if tests share the cluster.
+   * Topics, groups and connections remain. In `afterEach`, this ends a test that `forTest` has begun.
    *
    * @param test the context passed to `afterEach`; not needed with Jest
    */
   async restore(test?: TestContext): Promise<void> {
+    const scope = this.#scopes.toEnd(test);
+    if (scope) return scope.end();
     try {
       await this.end(test);
     } finally {
@@ -136,8 +178,14 @@ export class Cluster extends Recipes implements AsyncDisposable {
    * @param test the context passed to `afterEach`; not needed with Jest
    */
   async reset(test?: TestContext): Promise<void> {
+    const scope = this.#scopes.toEnd(test);
+    // The reset must happen before the next test gets its turn.
+    await (scope && !scope.isEnded ? scope.end(() => this.#reset(test)) : this.#reset(test));
+  }
+
+  async #reset(test?: TestContext): Promise<void> {
     try {
-      await this.end(test);
+      await this.#check(testOf(test), test);
     } catch (error) {
       // A reset also replaces a cluster that has died.
       if (!(error instanceof ClusterDeadError)) throw error;
@@ -156,6 +204,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
       await this.end(test);
     } finally {
       this.#api = undefined;
+      this.#scopes.abandon();
       await this.serve.end();
     }
   }
@@ -183,7 +232,8 @@ export class Cluster extends Recipes implements AsyncDisposable {
 
   /**
    * Returns what has happened to the clients' records since the cluster started, such as lost, duplicated, skipped
-   * and redelivered ones. Errors come first, then warnings, then notes.
+   * and redelivered ones. Errors come first, then warnings, then notes. After `forTest`, those of earlier tests are
+   * omitted.
    *
    * @throws KlammError if the findings are incomplete or unavailable
    */
@@ -193,7 +243,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
     return findings;
   }
 
-  /** Omits the findings so far from later results. Call this in `beforeEach` if tests share the cluster. */
+  /** Omits the findings so far from later results. */
   async clearFindings(): Promise<void> {
     await this.api.post(["findings", "clear"]);
   }
@@ -213,7 +263,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
   }
 
   private get api(): Api {
-    if (this.#api === undefined) throw new ClusterDeadError("the cluster was closed: start a new cluster");
+    if (this.#api === undefined) throw closedError();
     return this.#api;
   }
 
@@ -242,6 +292,17 @@ export class Cluster extends Recipes implements AsyncDisposable {
     const url = this.serve.ready.schema_registry;
     if (url === undefined) throw new KlammError("the cluster has no Schema Registry; pass schemaRegistry: true");
     return url;
+  }
+
+  /**
+   * Registers a schema as the next version of a subject, and returns the schema's id. If the cluster has users, the
+   * first one sends the request.
+   *
+   * @throws SchemaRegistryError with the registry's message, if the schema is invalid or incompatible
+   */
+  async registerSchema(subject: string, schema: string | object, type: SchemaType = "AVRO"): Promise<number> {
+    const registry = { url: this.schemaRegistryUrl, credentials: this.#registryCredentials };
+    return registerSchema(registry, subject, schema, type);
   }
 
   /**
@@ -298,7 +359,8 @@ export class Cluster extends Recipes implements AsyncDisposable {
   }
 
   /**
-   * Starts building a request fault: `on("Produce").topic("orders").nth(1).drop()`.
+   * Starts building a request fault: `on("Produce").topic("orders").nth(1).drop()`. In a client id, a group or a
+   * transactional id, `*` matches any characters.
    *
    * @param api the Kafka API name; omit it to match every request
    */
@@ -369,6 +431,34 @@ export class Cluster extends Recipes implements AsyncDisposable {
     await this.api.delete(["topics", name]);
   }
 
+  /**
+   * Deletes the records of the given topics, or else of all but Kafka's internal topics. Offsets continue, and
+   * clients stay connected.
+   */
+  async clearTopics(...topics: string[]): Promise<void> {
+    await this.api.post(["records", "clear"], { topics });
+  }
+
+  /**
+   * Writes a record to an existing topic with `acks=all`, and retries for up to 30 seconds.
+   *
+   * Bytes are sent as they are, and a value of null is a tombstone. A string is sent as text, and other plain data as
+   * JSON. If the Schema Registry has the subject `TOPIC-key` or `TOPIC-value`, text and plain data are encoded with
+   * its schema.
+   */
+  async produce(topic: string, value: unknown, options: ProduceOptions = {}): Promise<RecordMetadata> {
+    const [written] = await this.produceAll(topic, [new NewRecord(value, options)]);
+    return written as RecordMetadata;
+  }
+
+  /**
+   * Writes values or `NewRecord`s like `produce`, and returns their positions in order. Nothing is written if a record
+   * is invalid.
+   */
+  async produceAll(topic: string, records: Iterable<unknown>): Promise<RecordMetadata[]> {
+    return produceAll(this.api, topic, records);
+  }
+
   /** Returns the records in the leader's log, or in the given broker's replica. */
   records(topic: string, partition: number, options: RecordsOptions = {}): Promise<FullRecord[]> {
     return readRecords(this.api, topic, partition, options);
@@ -410,9 +500,10 @@ export class Cluster extends Recipes implements AsyncDisposable {
   /**
    * Waits in real time until a topic has at least `count` records that a `read_committed` consumer would read.
    * Returns the records of all partitions, sorted by partition and offset. The topic does not have to exist yet.
+   * After `forTest`, the records of other tests are omitted.
    */
-  waitForRecords(topic: string, count: number, { timeout = "30s" }: { timeout?: Time } = {}): Promise<FullRecord[]> {
-    return waitForRecords(this.api, topic, count, timeout);
+  waitForRecords(topic: string, count: number, options: WaitForRecordsOptions = {}): Promise<FullRecord[]> {
+    return waitForRecords(this.api, topic, count, options);
   }
 
   /**
@@ -498,6 +589,10 @@ export class Cluster extends Recipes implements AsyncDisposable {
       throw new InvalidStepsError({ error: error.error, message, errors: error.errors });
     }
   }
+}
+
+function closedError(): ClusterDeadError {
+  return new ClusterDeadError("the cluster was closed: start a new cluster");
 }
 
 function requireId(id: number | null, reason: string): number {

@@ -39,6 +39,12 @@ export class BinaryNotFoundError extends StartError {}
 /** The cluster is not running: it was closed, was killed, or crashed. */
 export class ClusterDeadError extends KlammError {}
 
+/** A record's key or value cannot be converted to plain data. */
+export class DecodeError extends KlammError {}
+
+/** The Schema Registry rejected a request, or did not respond. */
+export class SchemaRegistryError extends KlammError {}
+
 /** The result of a step, in the format of `klamm scenario run --json`. */
 export type StepResult = Record<string, unknown>;
 

@@ -2,7 +2,8 @@
 
 import type { Api } from "./api.js";
 import type { Time } from "./line.js";
-import type { FullRecord, StoredRecord } from "./state.js";
+import { type RecordResponse, toRecord } from "./record.js";
+import type { FullRecord } from "./state.js";
 
 /** The number of records to fetch per request. */
 const PAGE_SIZE = 1_000;
@@ -10,8 +11,22 @@ const PAGE_SIZE = 1_000;
 /** The selection of records. */
 export type RecordsOptions = { broker?: number; from?: number; limit?: number };
 
-interface RecordResponse extends StoredRecord, Pick<FullRecord, "partition" | "timestamp" | "timestampType"> {
-  headers?: { key: string; value: string | null; valueBase64: string | null }[];
+/** The options of a wait for records. */
+export interface WaitForRecordsOptions {
+  /**
+   * Counts and returns only the records that meet this condition. It is called once for each record, and its error
+   * ends the wait.
+   */
+  where?: (record: FullRecord) => unknown;
+  /** The default is 30 seconds. */
+  timeout?: Time;
+}
+
+/** The records that a wait has not seen yet. */
+interface Page {
+  records: RecordResponse[];
+  cursor: string;
+  complete: boolean;
 }
 
 /** Fetches the selected records, in as many requests as it takes. */
@@ -24,32 +39,35 @@ export async function readRecords(
   const path = ["topics", topic, "partitions", partition, "records"];
   const records: FullRecord[] = [];
   for (let { from } = options; ; from = (records.at(-1)?.offset ?? 0) + 1) {
-    const page = await api.get<RecordResponse[]>(path, { ...options, from, limit: options.limit ?? PAGE_SIZE });
+    const page = await api.json<RecordResponse[]>("GET", path, { ...options, from, limit: options.limit ?? PAGE_SIZE });
     for (const record of page) records.push(toRecord(record));
     if (options.limit !== undefined || page.length < PAGE_SIZE) return records;
   }
 }
 
-/** Fetches the committed records of all partitions, once there are at least `count`. */
-export async function waitForRecords(api: Api, topic: string, count: number, timeout: Time): Promise<FullRecord[]> {
-  const records = await api.get<RecordResponse[]>(["topics", topic, "committed-records"], { count, timeout });
-  return records.map(toRecord);
-}
-
-function toRecord({ partition, timestamp, timestampType, headers = [], ...record }: RecordResponse): FullRecord {
-  const details = {
-    partition,
-    timestamp,
-    timestampType,
-    headers: headers.map(({ key, value, valueBase64 }) => ({ key, value: exactBytes(value, valueBase64) })),
-    keyBytes: exactBytes(record.key, record.keyBase64),
-    valueBytes: exactBytes(record.value, record.valueBase64),
-  };
-  for (const [name, value] of Object.entries(details)) Object.defineProperty(record, name, { value });
-  return record as FullRecord;
-}
-
-function exactBytes(text: string | null, encoded: string | null): Buffer | null {
-  if (encoded !== null) return Buffer.from(encoded, "base64");
-  return text === null ? null : Buffer.from(text);
+/** Fetches the committed records of all partitions that meet a condition, once there are at least `count`. */
+export async function waitForRecords(
+  api: Api,
+  topic: string,
+  count: number,
+  options: WaitForRecordsOptions,
+): Promise<FullRecord[]> {
+  if (typeof options !== "object") {
+    throw new TypeError(`the options of waitForRecords are a ${typeof options}; pass { where, timeout }`);
+  }
+  const { where, timeout = "30s" } = options;
+  const matches: FullRecord[] = [];
+  let cursor: string | undefined;
+  for (;;) {
+    const request = { count, matched: matches.length, has_condition: where !== undefined, timeout, cursor };
+    const page = await api.json<Page>("POST", ["topics", topic, "poll"], {}, request);
+    for (const response of page.records) {
+      const record = toRecord(response);
+      if (where === undefined || (await where(record))) matches.push(record);
+    }
+    cursor = page.cursor;
+    if (page.complete && matches.length >= count) {
+      return matches.sort((left, right) => left.partition - right.partition || left.offset - right.offset);
+    }
+  }
 }

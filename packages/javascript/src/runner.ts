@@ -6,7 +6,7 @@ import { relative } from "node:path";
 /** A test runner's context: node:test provides `after`, and Vitest provides `onTestFinished`. */
 export interface TestContext {
   after?: (end: () => Promise<void>) => unknown;
-  onTestFinished?: (end: () => Promise<void>) => unknown;
+  onTestFinished?: (end: () => Promise<void>, timeout?: number) => unknown;
   /** The test's name, in node:test. */
   name?: string;
 }
@@ -27,13 +27,17 @@ interface OfNode extends TestContext {
   error?: Error | null;
 }
 
-/** The object behind a context of node:test. Only it shows whether the test was skipped. */
-interface NodeTest {
+/** The object behind a context of node:test. Only it has the test's parent, and shows whether it was skipped. */
+export interface NodeTest {
   skipped?: boolean;
+  passed?: boolean;
   error?: unknown;
+  parent?: NodeTest | null;
+  hooks?: { after: unknown[] };
 }
 
-interface VitestTask {
+/** A test, suite or file of Vitest. */
+export interface VitestTask {
   type: string;
   name: string;
   fullName?: string;
@@ -47,12 +51,55 @@ interface VitestTask {
 interface JestState {
   hasStarted?: boolean;
   unhandledErrors?: unknown[];
-  currentlyRunningTest?: { errors: unknown[]; concurrent?: boolean; invocations: number } | null;
+  currentlyRunningTest?: JestTest | null;
 }
+
+/** A `describe` block or a test of Jest. The block of a file has no parent. */
+interface JestBlock {
+  name: string;
+  parent?: JestBlock;
+}
+
+/** A test of Jest. */
+export interface JestTest extends JestBlock {
+  errors: unknown[];
+  concurrent?: boolean;
+  invocations: number;
+}
+
+/** The result of Jest's `expect.getState()`. */
+interface ExpectState {
+  testPath?: string;
+  currentTestIdentity?: () => JestTest | undefined;
+}
+
+/** The event handlers of Jest 30 and later. */
+export const jestHandlers: unknown[] | undefined = Reflect.get(globalThis, Symbol.for("EVENT_HANDLERS"));
 
 /** Returns the state of Jest, which is empty under another runner. */
 export function jestState(): JestState {
   return global("JEST_STATE_SYMBOL") as JestState;
+}
+
+function expectState(): ExpectState {
+  return (global("$$jest-matchers-object") as { state?: ExpectState }).state ?? {};
+}
+
+/** Returns the test that Jest is running. Older versions of Jest do not identify a concurrent test. */
+export function jestTest(): JestTest | undefined {
+  const { hasStarted, currentlyRunningTest: latest } = jestState();
+  if (!hasStarted) return undefined;
+  return expectState().currentTestIdentity?.() ?? (latest && !latest.concurrent ? latest : undefined);
+}
+
+/** Returns the name and the first error of a test of Jest. */
+export function jestOutcome(test: JestTest | undefined): Test {
+  const titles: string[] = [];
+  for (let block: JestBlock | undefined = test; block?.parent; block = block.parent) titles.unshift(block.name);
+  const [failure] = test?.errors ?? [];
+  // Jest pairs each error with the location of the test's declaration.
+  const error = Array.isArray(failure) ? (failure[0] ?? failure[1]) : failure;
+  return { name: named(expectState().testPath, titles.join(" ")), failure: error };
 }
 
 /** Returns the test, suite or file that Vitest is running. */
@@ -61,14 +108,14 @@ export function vitestTask(): VitestTask | undefined {
 }
 
 /** Returns a context's test, or else the current one. With concurrent tests, that one is unknown. */
-function vitestTest(context?: TestContext): VitestTask | undefined {
+export function vitestTest(context?: TestContext): VitestTask | undefined {
   if (context && "task" in context) return context.task as VitestTask;
   const task = vitestTask();
   return task?.type === "test" && !task.concurrent ? task : undefined;
 }
 
 /** Returns a context's test, or else the current one. node:test passes it to each hook that is added. */
-function nodeTest(context?: TestContext): NodeTest | undefined {
+export function nodeTest(context?: TestContext): NodeTest | undefined {
   const isLoaded = Reflect.get(process, "moduleLoadList")?.includes("NativeModule test");
   if (!isLoaded || vitestTask() || jestState().hasStarted) return undefined;
   const owner = context ?? (require("node:test") as TestContext);
@@ -102,10 +149,10 @@ export function watchInterruption(context?: TestContext): () => boolean {
       return isRetried || isSkipped || task.result?.state === "fail";
     };
   }
-  const jestTest = jestState().currentlyRunningTest;
-  if (jestTest && !jestTest.concurrent) {
-    const { invocations } = jestTest;
-    return () => jestTest.invocations !== invocations || jestTest.errors.length > 0;
+  const ofJest = jestTest();
+  if (ofJest) {
+    const { invocations } = ofJest;
+    return () => ofJest.invocations !== invocations || ofJest.errors.length > 0;
   }
   const test = nodeTest(context);
   return () => Boolean(test?.skipped || test?.error);
@@ -117,14 +164,14 @@ export function watchInterruption(context?: TestContext): () => boolean {
  */
 export function failAlongside(error: unknown): void {
   const task = vitestTest();
-  const jestTest = jestState().currentlyRunningTest;
+  const ofJest = jestTest();
   if (task?.result?.state === "run") {
     const isInterrupted = watchInterruption();
     task.context.onTestFinished(async () => {
       if (!isInterrupted()) throw error;
     });
-  } else if (jestTest && !jestTest.concurrent) {
-    jestTest.errors.push(error);
+  } else if (ofJest) {
+    ofJest.errors.push(error);
   } else {
     throw error;
   }
@@ -138,13 +185,7 @@ export function testOf(context?: TestContext): Test {
     const failure = result?.state === "fail" ? result.errors?.at(-1) : undefined;
     return { name: fullName ?? name, failure: failure && `${failure.name}: ${failure.message}`, shown: failure };
   }
-  const { state } = global("$$jest-matchers-object") as { state?: { currentTestName?: string; testPath?: string } };
-  if (state?.testPath) {
-    const [failure] = jestState().currentlyRunningTest?.errors ?? [];
-    // Jest pairs each error with the location of the test's declaration.
-    const error = Array.isArray(failure) ? (failure[0] ?? failure[1]) : failure;
-    return { name: named(state.testPath, state.currentTestName), failure: error };
-  }
+  if (expectState().testPath) return jestOutcome(jestTest());
   const { filePath = process.argv[1], fullName, name, error } = (context ?? {}) as OfNode;
   return { name: named(filePath, fullName ?? name), failure: error?.cause ?? error ?? undefined };
 }

@@ -68,6 +68,10 @@ export interface NodeState {
   fenced: boolean | null;
 }
 
+/** The result of parsing JSON. */
+// biome-ignore lint/suspicious/noExplicitAny: As with `JSON.parse`, a test reads the fields without a cast.
+export type PlainData = any;
+
 /** A record stored in a log. */
 export interface StoredRecord {
   offset: number;
@@ -83,14 +87,26 @@ export interface StoredRecord {
 }
 
 /**
- * A record with its partition, exact bytes, headers and timestamp. These properties are not enumerable,
- * so they do not take part in deep comparisons.
+ * A record with its partition, exact bytes, decoded data, headers and timestamp. These properties are not
+ * enumerable, so they do not take part in deep comparisons.
  */
 export interface FullRecord extends StoredRecord {
   readonly partition: number;
   readonly keyBytes: Buffer | null;
   /** The value, or null for a tombstone. */
   readonly valueBytes: Buffer | null;
+  /** The key as plain data, like `decodedValue`. */
+  readonly decodedKey: PlainData;
+  /**
+   * The value as plain data, or null for a tombstone. A value with a schema id of the cluster's Schema Registry is
+   * decoded with that schema. Other text is parsed as JSON, or returned as it is if it is not JSON. An integer that
+   * a number cannot represent exactly is a bigint.
+   *
+   * @throws DecodeError if the value does not match its schema, or is binary and has no schema id
+   */
+  readonly decodedValue: PlainData;
+  /** Returns the value of the last header with this name as text, or null. */
+  header(name: string): string | null;
   /** The headers, in order, including duplicates. */
   readonly headers: { key: string; value: Buffer | null }[];
   /** The timestamp in milliseconds since the Unix epoch, or -1 if the record has none. */

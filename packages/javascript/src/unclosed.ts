@@ -1,6 +1,6 @@
 // Checks the clusters that a test file has left running, after its last test and hook.
 
-import { jestState, vitestTask } from "./runner.js";
+import { jestHandlers, jestState, vitestTask } from "./runner.js";
 
 type Check = () => Promise<void>;
 
@@ -14,8 +14,6 @@ interface Vitest {
 const checks = new Set<Check>();
 
 const vitest: Vitest | undefined = Reflect.get(globalThis, "__vitest_index__");
-/** The event handlers of Jest 30 and later. */
-const jestHandlers: unknown[] | undefined = Reflect.get(globalThis, Symbol.for("EVENT_HANDLERS"));
 
 // Older versions accept a hook only while they load the test file.
 if (vitest && !vitest.TestRunner?.getSuiteHooks) vitest.afterAll(runChecks);

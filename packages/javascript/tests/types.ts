@@ -2,7 +2,7 @@
 
 import { test } from "node:test";
 import { Kafka } from "kafkajs";
-import { Cluster } from "klamm";
+import { Cluster, NewRecord } from "klamm";
 
 test("the types fit KafkaJS and each other", async (t) => {
   const cluster = await Cluster.start({ secure: "sasl_ssl", users: { alice: "secret" } }, t);
@@ -15,6 +15,10 @@ test("the types fit KafkaJS and each other", async (t) => {
   await cluster.controller((await cluster.snapshot()).cluster.activeController).crash();
   const elected: number = await cluster.waitUntil(async () => (await cluster.partition("orders", 0)).leader);
   await cluster.step.crash(elected);
+  await cluster.forTest(t);
+  await cluster.produce("orders", { item: "tea" }, { key: 7, headers: new Map([["source", "web"]]) });
+  await cluster.produceAll("orders", ["tea", new NewRecord(null, { headers: [["source", Buffer.of(1)]] })]);
+  await cluster.waitForRecords("orders", 1, { where: (record) => record.decodedValue.item === record.header("item") });
   await using other = await Cluster.start({ legacyBehavior: ["elr=off"] });
   // @ts-expect-error A duration needs a unit.
   await other.clock.advance("10");

@@ -20,6 +20,19 @@ type reporter interface {
 type api struct {
 	reporter
 	process *klammProcess
+	// scope is the test that uses a shared cluster, or nil.
+	scope *testScope
+}
+
+// takeTurn waits until the test has the turn on a shared cluster.
+func (a api) takeTurn() {
+	a.Helper()
+	if a.scope == nil {
+		return
+	}
+	if err := a.process.turns.take(a.scope); err != nil {
+		a.Fatal(err)
+	}
 }
 
 func (a api) get(path string, result any) {
@@ -39,6 +52,7 @@ func (a api) delete(path string) {
 
 func (a api) must(method, path string, body, result any) {
 	a.Helper()
+	a.takeTurn()
 	if err := a.process.send(method, path, body, result); err != nil {
 		a.Fatal(err)
 	}

@@ -28,6 +28,7 @@ type Client struct {
 //	)
 func (c *Cluster) Client(user string) Client {
 	c.api.Helper()
+	c.api.takeTurn()
 	client, err := c.api.process.client(user)
 	if err != nil {
 		c.api.Fatal(err)

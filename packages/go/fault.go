@@ -24,7 +24,8 @@ type faultState struct {
 }
 
 // On starts building a fault for requests of the named Kafka API, for example
-// On("Produce").Topic("orders").Nth(1).Drop(). An empty name matches every API.
+// On("Produce").Topic("orders").Nth(1).Drop(). An empty name matches every API. In a client ID, a group or a
+// transactional ID, * matches any characters.
 func (c *Cluster) On(name string) *On {
 	var args []any
 	if name != "" {

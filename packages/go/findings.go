@@ -78,8 +78,8 @@ func (c *Cluster) Findings() []Finding {
 	return result.Findings
 }
 
-// ClearFindings omits the findings so far from later results. [Cluster.For] calls it, unless another test is
-// using the cluster.
+// ClearFindings omits the findings so far from later results. On a shared cluster, each test starts
+// without findings.
 func (c *Cluster) ClearFindings() {
 	c.api.Helper()
 	c.api.post("/v1/findings/clear", nil, nil)

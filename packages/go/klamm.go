@@ -53,25 +53,31 @@ func startCluster(t testing.TB, options []Option, environment ...string) *Cluste
 	// Cleanups run in reverse order, so the log is complete by then.
 	t.Cleanup(func() {
 		t.Helper()
-		for _, line := range process.laterLog() {
-			t.Log("klamm:", strings.TrimPrefix(line, "klamm: "))
+		for _, line := range process.unseenLog() {
+			t.Log("klamm:", line)
 		}
 	})
 	test := &failing{TB: t}
 	t.Cleanup(func() {
 		t.Helper()
 		defer process.stop()
-		// Report only the first failure.
-		if test.hasFailed() {
-			process.report(t, cmp.Or(test.failure, unknownFailure), test.source)
-		} else if err := end(process); err != nil && !t.Skipped() {
-			t.Error(err)
-			process.report(t, err.Error(), "")
-		}
+		process.checkTest(test)
 	})
-	cluster := &Cluster{api{test, process}}
+	cluster := &Cluster{api{reporter: test, process: process}}
 	cluster.checkVersion()
 	return cluster
+}
+
+// checkTest reports the failure of a test that has finished, or fails it if one of its faults never fired.
+func (s *klammProcess) checkTest(test *failing) {
+	test.Helper()
+	// Report only the first failure.
+	if test.hasFailed() {
+		s.report(test.TB, cmp.Or(test.failure, unknownFailure), test.source)
+	} else if err := end(s); err != nil && !test.Skipped() {
+		test.Error(err)
+		s.report(test.TB, err.Error(), "")
+	}
 }
 
 func (c *Cluster) checkVersion() {
@@ -85,6 +91,8 @@ func (c *Cluster) checkVersion() {
 
 // BootstrapServers returns the comma-separated broker addresses, for bootstrap.servers.
 func (c *Cluster) BootstrapServers() string {
+	c.api.Helper()
+	c.api.takeTurn()
 	// The cluster may have been started in TestMain.
 	c.api.process.inputs.declare()
 	return c.api.process.ready.Bootstrap
@@ -92,28 +100,40 @@ func (c *Cluster) BootstrapServers() string {
 
 // Addresses returns the broker addresses as a slice, for example for kgo.SeedBrokers(cluster.Addresses()...).
 func (c *Cluster) Addresses() []string {
+	c.api.Helper()
 	return strings.Split(c.BootstrapServers(), ",")
 }
 
 // Listeners returns the comma-separated broker addresses of each additional listener, by name.
 func (c *Cluster) Listeners() map[string]string {
+	c.api.Helper()
+	c.api.takeTurn()
 	return maps.Clone(c.api.process.ready.Listeners)
 }
 
 // ContainerPorts returns the port on this machine for each container port, if the cluster replaces a
 // Testcontainers container.
 func (c *Cluster) ContainerPorts() map[int]int {
+	c.api.Helper()
+	c.api.takeTurn()
 	return maps.Clone(c.api.process.ready.ContainerPorts)
 }
 
 // ControlAddress returns the base URL of the control API, for operations that this package does not wrap. The
 // API is described at /v1/openapi.json.
 func (c *Cluster) ControlAddress() string {
+	c.api.Helper()
+	c.api.takeTurn()
 	return c.api.process.ready.HTTP
 }
 
 // tryPanic is the panic value that aborts a Try.
 type tryPanic struct{ err error }
+
+// Error returns the message that a panic outside a Try prints.
+func (p tryPanic) Error() string {
+	return p.err.Error()
+}
 
 // catcher is a reporter that aborts a Try instead of failing the test.
 type catcher struct{}
@@ -130,7 +150,12 @@ func (catcher) Fatal(args ...any) {
 
 // Try calls a function with the cluster and returns the error that would have failed the test: an [Error],
 // whose name can be matched with [errors.Is], or a [Failure]. It may be called from any goroutine.
-func (c *Cluster) Try(what func(cluster *Cluster)) (err error) {
+func (c *Cluster) Try(what func(cluster *Cluster)) error {
+	return catch(func() { what(&Cluster{api{reporter: catcher{}, process: c.api.process, scope: c.api.scope}}) })
+}
+
+// catch calls a function, and returns the error of a [tryPanic].
+func catch(function func()) (err error) {
 	defer func() {
 		if caught := recover(); caught != nil {
 			end, isOurs := caught.(tryPanic)
@@ -140,17 +165,18 @@ func (c *Cluster) Try(what func(cluster *Cluster)) (err error) {
 			err = end.err
 		}
 	}()
-	what(&Cluster{api{catcher{}, c.api.process}})
+	function()
 	return nil
 }
 
 // WaitUntil polls a condition until it is true. It waits in real time, so that clients can make progress.
 func (c *Cluster) WaitUntil(condition func() bool, timeout time.Duration) {
 	c.api.Helper()
+	c.api.takeTurn()
 	deadline := time.Now().Add(timeout)
 	for !condition() {
 		if time.Now().After(deadline) {
-			c.api.Fatal(&Failure{Message: fmt.Sprintf("the condition was not met within %v\n%v", timeout, c.Snapshot())})
+			c.api.Fatal(&Failure{Message: fmt.Sprintf("the condition was not met within %v", timeout)})
 		}
 		time.Sleep(pollInterval)
 	}
@@ -215,6 +241,7 @@ func (c *Cluster) Scenario(file string) {
 // when the test ends.
 func (c *Cluster) End() {
 	c.api.Helper()
+	c.api.takeTurn()
 	if err := end(c.api.process); err != nil {
 		c.api.Fatal(err)
 	}

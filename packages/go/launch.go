@@ -1,9 +1,9 @@
 package klamm
 
 import (
+	"errors"
 	"fmt"
 	"os"
-	"strings"
 )
 
 // panicker is the reporter of a cluster that belongs to no test.
@@ -25,7 +25,7 @@ func Launch(options ...Option) (*Cluster, error) {
 	for _, warning := range process.ready.Warnings {
 		fmt.Fprintln(os.Stderr, "klamm: warning:", warning)
 	}
-	cluster := &Cluster{api{panicker{}, process}}
+	cluster := &Cluster{api{reporter: panicker{}, process: process}}
 	if err := cluster.Try((*Cluster).checkVersion); err != nil {
 		process.stop()
 		return nil, err
@@ -36,16 +36,13 @@ func Launch(options ...Option) (*Cluster, error) {
 // Close stops a cluster that [Launch] has started. It returns an error if a fault never fired.
 func (c *Cluster) Close() error {
 	process := c.api.process
-	process.sharing.mutex.Lock()
-	defer process.sharing.mutex.Unlock()
-	if process.sharing.isClosed {
-		return nil
-	}
-	process.sharing.isClosed = true
-	err := end(process)
-	process.stop()
-	for _, line := range process.sharing.unseen(process.laterLog()) {
-		fmt.Fprintln(os.Stderr, "klamm:", strings.TrimPrefix(line, "klamm: "))
-	}
+	var err error
+	process.closing.Do(func() {
+		err = errors.Join(process.turns.close(), end(process))
+		process.stop()
+		for _, line := range process.unseenLog() {
+			fmt.Fprintln(os.Stderr, "klamm:", line)
+		}
+	})
 	return err
 }

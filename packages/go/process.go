@@ -33,7 +33,11 @@ type klammProcess struct {
 	reports bool
 	// origins maps the ID of each fault to its origin.
 	origins sync.Map
-	sharing sharing
+	turns   *turns
+	closing sync.Once
+	// logged is the latest line of the log that has been shown. The mutex logging guards it.
+	logged  string
+	logging sync.Mutex
 	// inputs are the binary and the files that it has read.
 	inputs cacheInputs
 	ready  struct {
@@ -113,7 +117,7 @@ func start(path string, arguments, environment []string) (*klammProcess, error) 
 	inputs.declare()
 	all := append(arguments, "--json", "--http=0", "--exit-with-parent")
 	process := &klammProcess{command: exec.Command(path, all...), ended: make(chan struct{}), reports: slices.Contains(arguments, reportFlag) && reportsEnabled()}
-	process.timeout = timeout
+	process.timeout, process.turns = timeout, newTurns(process)
 	process.command.Env = append(os.Environ(), environment...)
 	if process.requestStop, err = prepare(process.command); err != nil {
 		return nil, failed("cannot start %s: %v", path, err)
@@ -160,6 +164,23 @@ func (s *klammProcess) laterLog() []string {
 		isShown := func(warning string) bool { return warning != "" && strings.HasSuffix(line, warning) }
 		return line == "" || slices.ContainsFunc(shown, isShown)
 	})
+}
+
+// unseenLog returns the lines of laterLog that no earlier call has returned, without the program's name.
+func (s *klammProcess) unseenLog() []string {
+	s.logging.Lock()
+	defer s.logging.Unlock()
+	log := s.laterLog()
+	first := len(log)
+	for first > 0 && log[first-1] != s.logged {
+		first--
+	}
+	var unseen []string
+	for _, line := range log[first:] {
+		s.logged = line
+		unseen = append(unseen, strings.TrimPrefix(line, "klamm: "))
+	}
+	return unseen
 }
 
 // diagnose explains why the process does not respond.

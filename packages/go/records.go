@@ -24,6 +24,9 @@ type TopicRecord struct {
 	IsLogAppendTime bool
 	// Control is true for a transaction marker.
 	Control bool `json:"control"`
+
+	// decoded is nil unless the key or the value has a schema ID.
+	decoded *recordDecoding
 }
 
 // Header is a header of a record.
@@ -33,35 +36,61 @@ type Header struct {
 	Value []byte
 }
 
-// UnmarshalJSON decodes the control API's format, in which keys and values are strings or base64.
+// fetchedRecord is a record in the control API's format, in which keys and values are strings or base64.
+type fetchedRecord struct {
+	Partition     int             `json:"partition"`
+	Offset        int64           `json:"offset"`
+	LeaderEpoch   int             `json:"leader_epoch"`
+	Control       bool            `json:"control"`
+	Key           *string         `json:"key"`
+	KeyBase64     []byte          `json:"key_base64"`
+	DecodedKey    string          `json:"decoded_key"`
+	KeyError      string          `json:"key_error"`
+	Value         *string         `json:"value"`
+	ValueBase64   []byte          `json:"value_base64"`
+	DecodedValue  string          `json:"decoded_value"`
+	ValueError    string          `json:"value_error"`
+	Timestamp     *int64          `json:"timestamp"`
+	TimestampType string          `json:"timestamp_type"`
+	Headers       []fetchedHeader `json:"headers"`
+}
+
+type fetchedHeader struct {
+	Key         string  `json:"key"`
+	Value       *string `json:"value"`
+	ValueBase64 []byte  `json:"value_base64"`
+}
+
+func (f *fetchedRecord) topicRecord() TopicRecord {
+	record := TopicRecord{
+		Partition:       f.Partition,
+		Offset:          f.Offset,
+		LeaderEpoch:     f.LeaderEpoch,
+		Key:             content(f.Key, f.KeyBase64),
+		Value:           content(f.Value, f.ValueBase64),
+		IsLogAppendTime: f.TimestampType == "LogAppendTime",
+		Control:         f.Control,
+	}
+	if f.Timestamp != nil && *f.Timestamp != -1 {
+		record.Timestamp = time.UnixMilli(*f.Timestamp)
+	}
+	for _, header := range f.Headers {
+		record.Headers = append(record.Headers, Header{header.Key, content(header.Value, header.ValueBase64)})
+	}
+	decoded := recordDecoding{key: decoding{f.DecodedKey, f.KeyError}, value: decoding{f.DecodedValue, f.ValueError}}
+	if decoded != (recordDecoding{}) {
+		record.decoded = new(decoded)
+	}
+	return record
+}
+
+// UnmarshalJSON decodes the control API's format.
 func (r *TopicRecord) UnmarshalJSON(text []byte) error {
-	type plain TopicRecord
-	*r = TopicRecord{}
-	read := struct {
-		*plain
-		Key           *string `json:"key"`
-		Value         *string `json:"value"`
-		KeyBase64     []byte  `json:"key_base64"`
-		ValueBase64   []byte  `json:"value_base64"`
-		Timestamp     int64   `json:"timestamp"`
-		TimestampType string  `json:"timestamp_type"`
-		Headers       []struct {
-			Key         string  `json:"key"`
-			Value       *string `json:"value"`
-			ValueBase64 []byte  `json:"value_base64"`
-		} `json:"headers"`
-	}{plain: (*plain)(r), Timestamp: -1}
-	if err := json.Unmarshal(text, &read); err != nil {
+	var fetched fetchedRecord
+	if err := json.Unmarshal(text, &fetched); err != nil {
 		return err
 	}
-	r.Key, r.Value = content(read.Key, read.KeyBase64), content(read.Value, read.ValueBase64)
-	r.IsLogAppendTime = read.TimestampType == "LogAppendTime"
-	if read.Timestamp != -1 {
-		r.Timestamp = time.UnixMilli(read.Timestamp)
-	}
-	for _, header := range read.Headers {
-		r.Headers = append(r.Headers, Header{header.Key, content(header.Value, header.ValueBase64)})
-	}
+	*r = fetched.topicRecord()
 	return nil
 }
 
@@ -72,7 +101,8 @@ func content(text *string, bytes []byte) []byte {
 	return []byte(*text)
 }
 
-// Records returns the records in the leader's log, including those above the high watermark.
+// Records returns the records in the leader's log, including those above the high watermark and those of
+// other tests.
 func (c *Cluster) Records(topic string, partition int) []TopicRecord {
 	c.api.Helper()
 	return c.records(partitionPath(topic, partition) + "/records?")

@@ -9,6 +9,7 @@ import (
 // SchemaRegistryURL returns the base URL of the Schema Registry. It fails the test if the cluster has none.
 func (c *Cluster) SchemaRegistryURL() string {
 	c.api.Helper()
+	c.api.takeTurn()
 	url := c.api.process.ready.SchemaRegistry
 	if url == "" {
 		message := "the cluster has no Schema Registry; start it with klamm.SchemaRegistry()"

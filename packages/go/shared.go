@@ -4,23 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"testing"
 )
-
-// sharing tracks the tests that use a shared cluster.
-type sharing struct {
-	mutex sync.Mutex
-	// tests is the number of tests that are running.
-	tests int
-	// hasPassed is true if a test has passed since the faults were last checked.
-	hasPassed bool
-	// logged is the latest line of klamm's log that a test has shown.
-	logged string
-	// isClosed is true after [Cluster.Close].
-	isClosed bool
-}
 
 var (
 	// sharedClusters holds the clusters of [Shared] by their options.
@@ -29,83 +15,86 @@ var (
 )
 
 // Shared returns the cluster that all tests of the package share if they pass the same options. The first call
-// starts it, and it runs until the test binary exits. See [Cluster.For] for what happens when a test ends.
+// starts it, and it runs until the test binary exits. The tests take turns, as [Cluster.For] describes.
 func Shared(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
+	cluster, err := sharedCluster(options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cluster.For(t)
+}
+
+func sharedCluster(options []Option) (*Cluster, error) {
 	startingShared.Lock()
 	defer startingShared.Unlock()
 	key := fmt.Sprintf("%q", options)
 	if sharedClusters[key] == nil {
 		cluster, err := Launch(options...)
 		if err != nil {
-			t.Fatal(err)
+			return nil, err
 		}
 		sharedClusters[key] = cluster
 	}
-	return sharedClusters[key].For(t)
+	return sharedClusters[key], nil
 }
 
-// For returns the cluster for use in one test, whose errors fail that test. When the test ends, a fault that
-// never fired fails it, a failure writes a report, and the cluster is restored as by [Cluster.Restore].
+// For returns the cluster for use in one test, whose errors fail that test. Tests take turns, so it waits until no
+// other test uses the cluster, except the test's own outer tests. Waits for records and findings omit what other
+// tests did; see [Cluster.IncludeEarlierTests]. When the test ends, a fault that never fired fails it, a failure
+// writes a report, and its faults are healed and its nodes restored.
 //
-// If tests use the cluster at the same time, the faults are checked and the cluster is restored when the last of
-// them ends.
+// Call t.Parallel first. A test that `go test` pauses, in t.Parallel or until its parallel subtests can run, can
+// lose its turn. It takes the turn again at its next call of the cluster, and fails if it had injected faults.
 func (c *Cluster) For(t testing.TB) *Cluster {
 	t.Helper()
-	process, test := c.api.process, &failing{TB: t}
+	process := c.api.process
 	// The cluster may have been started in TestMain.
 	process.inputs.declare()
-	state := &process.sharing
-	state.mutex.Lock()
-	defer state.mutex.Unlock()
-	if state.tests == 0 {
-		// A proxy has no findings, and a cluster that has died fails the test's first call.
-		_ = process.send("POST", "/v1/findings/clear", nil, nil)
+	scope, isNew := process.turns.scopeOf(t)
+	if isNew {
+		t.Cleanup(func() {
+			t.Helper()
+			process.finishTest(scope)
+		})
 	}
-	state.tests++
-	t.Cleanup(func() {
-		t.Helper()
-		state.mutex.Lock()
-		defer state.mutex.Unlock()
-		state.tests--
-		if state.isClosed {
-			return
-		}
-		hasFailed := test.hasFailed()
-		state.hasPassed = state.hasPassed || !hasFailed && !t.Skipped()
-		if hasFailed {
-			process.report(t, cmp.Or(test.failure, unknownFailure), test.source)
-		}
-		if state.tests > 0 {
-			return
-		}
-		// Report only the first failure. A skipped test fails only for a test that has passed alongside it.
-		mustFire := state.hasPassed && !hasFailed
-		state.hasPassed = false
-		if err := end(process); err != nil && mustFire {
-			t.Error(err)
-			process.report(t, err.Error(), "")
-		}
-		if err := process.send("POST", "/v1/restore", nil, nil); err != nil {
-			t.Error(err)
-		}
-		for _, line := range state.unseen(process.laterLog()) {
-			t.Log("klamm:", strings.TrimPrefix(line, "klamm: "))
-		}
-	})
-	return &Cluster{api{test, process}}
+	cluster := &Cluster{api{reporter: scope.test, process: process, scope: scope}}
+	cluster.api.takeTurn()
+	return cluster
 }
 
-// unseen returns the lines of the log that no test has shown yet.
-func (s *sharing) unseen(log []string) []string {
-	first := len(log)
-	for first > 0 && log[first-1] != s.logged {
-		first--
+// finishTest checks the faults of a test, reports its failure, and passes the turn on.
+func (s *klammProcess) finishTest(scope *testScope) {
+	test := scope.test
+	test.Helper()
+	wasInterrupted, healedFaults := s.turns.interruption(scope)
+	if healedFaults != nil && !test.Skipped() && test.failure != healedFaults.Error() {
+		test.Error(healedFaults)
+		test.failure = cmp.Or(test.failure, healedFaults.Error())
 	}
-	if len(log) > 0 {
-		s.logged = log[len(log)-1]
+	hasFailed := test.hasFailed()
+	if hasFailed && wasInterrupted && healedFaults == nil {
+		test.Log("klamm: this test lost its turn on the shared cluster while it waited for other tests. Until its next " +
+			"call of the cluster, its records belonged to another test, whose faults could affect its clients. " +
+			"Call t.Parallel first, and then klamm.Shared or For, also in each parallel subtest")
 	}
-	return log[first:]
+	err := s.turns.finish(scope, hasFailed, func() {
+		test.Helper()
+		s.checkTest(test)
+	})
+	if err != nil {
+		test.Error(err)
+	}
+	for _, line := range s.unseenLog() {
+		test.Log("klamm:", line)
+	}
+}
+
+// IncludeEarlierTests makes this test's waits for records, its findings and the account of its failure include
+// what the earlier tests on a shared cluster did.
+func (c *Cluster) IncludeEarlierTests() {
+	c.api.Helper()
+	c.api.post("/v1/tests/include-earlier", nil, nil)
 }
 
 // Restore heals all faults, starts all nodes and lets the clock run at normal speed. Topics, groups and
@@ -126,6 +115,7 @@ func (c *Cluster) Reset() {
 
 func (c *Cluster) endThen(path string) {
 	c.api.Helper()
+	c.api.takeTurn()
 	err := end(c.api.process)
 	c.api.post(path, nil, nil)
 	if path == "/v1/reset" {

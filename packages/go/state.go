@@ -161,7 +161,7 @@ func (c *Cluster) FailOver(topic string, partition int) int {
 func (c *Cluster) Topic(name string) TopicState {
 	c.api.Helper()
 	var state TopicState
-	c.api.get("/v1/topics/"+url.PathEscape(name), &state)
+	c.api.get(topicPath(name), &state)
 	return state
 }
 
@@ -189,7 +189,15 @@ func (c *Cluster) CreateTopic(name string, partitions, replicationFactor int, co
 // DeleteTopic deletes a topic.
 func (c *Cluster) DeleteTopic(name string) {
 	c.api.Helper()
-	c.api.delete("/v1/topics/" + url.PathEscape(name))
+	c.api.delete(topicPath(name))
+}
+
+// ClearTopics deletes the records of the given topics, or of all topics except Kafka's internal ones. Offsets
+// continue, and clients stay connected.
+func (c *Cluster) ClearTopics(topics ...string) {
+	c.api.Helper()
+	// A nil slice would be encoded as null.
+	c.api.post("/v1/records/clear", map[string][]string{"topics": append([]string{}, topics...)}, nil)
 }
 
 // Group returns the current state of a group.
@@ -241,6 +249,10 @@ func (c *Cluster) Snapshot() Snapshot {
 	return snapshot
 }
 
+func topicPath(topic string) string {
+	return "/v1/topics/" + url.PathEscape(topic)
+}
+
 func partitionPath(topic string, partition int) string {
-	return fmt.Sprintf("/v1/topics/%s/partitions/%d", url.PathEscape(topic), partition)
+	return fmt.Sprintf("%s/partitions/%d", topicPath(topic), partition)
 }

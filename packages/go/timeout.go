@@ -26,8 +26,9 @@ func callTimeout() (time.Duration, error) {
 // requestContext returns a context that is canceled when a request times out. The caller chooses how long
 // steps, waits and clock advances take, so those run for as long as the cluster responds to other requests.
 func (s *klammProcess) requestContext(path string) (context.Context, context.CancelFunc) {
-	isLong := path == "/v1/steps" || path == "/v1/steps/play" || path == "/v1/clock/advance"
-	if !isLong && !strings.Contains(path, "timeout=") {
+	isLong := path == "/v1/steps" || path == "/v1/steps/play" || path == "/v1/clock/advance" || path == "/v1/tests"
+	hasOwnTimeout := strings.Contains(path, "timeout=") || strings.HasSuffix(path, "/poll") || strings.HasSuffix(path, "/produce")
+	if !isLong && !hasOwnTimeout {
 		message := fmt.Sprintf("the cluster did not respond within %v (set %s to wait longer)", s.timeout, timeoutVariable)
 		return context.WithTimeoutCause(context.Background(), s.timeout, &Error{Name: "CLUSTER_DEAD", Message: message})
 	}

@@ -41,7 +41,13 @@ var failures = map[string]struct {
 	}, "<b>cake</b>"},
 	"a condition": {func(t *testing.T) {
 		start(t).WaitUntil(func() bool { return false }, 20*time.Millisecond) // fails
-	}, "orders-0  leader "},
+	}, "the condition was not met within 20ms"},
+	"a field of binary data": {func(t *testing.T) {
+		cluster := start(t)
+		cluster.Produce("orders", []byte{255})
+		isFirst := func(record klamm.TopicRecord) bool { return record.Field("id") == 1 }
+		cluster.WaitForMatchingRecords("orders", 1, timeout, isFirst) // fails
+	}, "cannot decode the value in partition 0 at offset 0"},
 	"a rejected request": {func(t *testing.T) {
 		start(t).Broker(9).Crash() // fails
 	}, "the nodes are 1, 2, 3, 100 (BROKER_ID_NOT_REGISTERED)"},

@@ -15,3 +15,16 @@ func TestProxyInjectsFaultsInFrontOfUpstream(t *testing.T) {
 		t.Errorf("it fired %d times, and there are %d records", fired, len(records))
 	}
 }
+
+func TestTestsTakeTurnsAndHealTheirFaultsBehindAProxy(t *testing.T) {
+	upstream := klamm.Start(t, klamm.Brokers(1), klamm.Topic("orders", 1, 1))
+	proxy := klamm.Start(t, klamm.Upstream(upstream.BootstrapServers()))
+	for _, name := range []string{"first", "second"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cluster := proxy.For(t)
+			order(t, connect(t, cluster), name)
+			cluster.On("Produce").MayNotFire().Error("INVALID_RECORD")
+		})
+	}
+}

@@ -132,7 +132,7 @@ impl Guide {
     pub const GO: Self = Self {
         name: "go",
         page: "docs/guides/quickstart-go.md",
-        init: &["go mod init orders"],
+        init: &[],
         test: "go test",
         passed: "PASS\nok  \torders",
         edit: ("kgo.NewClient(", "kgo.NewClient(kgo.DisableIdempotentWrite(), "),
@@ -191,6 +191,12 @@ impl Guide {
             return Ok(());
         }
         let mut project = Project::new(self.name, Some(binary))?;
+        // Up to 0.6.0, the Go quickstart starts in an existing module.
+        let go_init = "go mod init orders";
+        let creates_module = contents.instructions.contains(&Instruction::Run(go_init.to_owned()));
+        if self.name == Self::GO.name && !creates_module {
+            project.run(go_init)?;
+        }
         self.run(&mut project, &contents)?;
         if contents.recipes.is_some() && self.type_check.is_empty() {
             // This compiles the recipes.

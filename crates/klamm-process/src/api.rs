@@ -20,7 +20,7 @@ use crate::state::World;
 use crate::{Error, ErrorKind, timeout};
 
 /// The requests whose duration the caller chooses. They run for as long as the cluster responds.
-const LONG_REQUESTS: [&str; 3] = ["/v1/steps", "/v1/steps/play", "/v1/clock/advance"];
+const LONG_REQUESTS: [&str; 4] = ["/v1/steps", "/v1/steps/play", "/v1/clock/advance", "/v1/tests"];
 /// The maximum length of a source line in a request.
 const MAX_CODE_CHARS: usize = 500;
 
@@ -98,12 +98,28 @@ impl Api {
 
     fn send_wait(&self, path: &str, timeout: Duration) -> Result<JsonValue, Error> {
         let separator = if path.contains('?') { '&' } else { '?' };
-        self.get(&format!("{path}{separator}timeout={}", time(timeout))).map_err(|error| {
-            match message_of(&error, "TIMEOUT") {
-                Some(state) => self.record_error(Error::Timeout { after: timeout, state }),
-                None => error,
-            }
-        })
+        self.get(&format!("{path}{separator}timeout={}", time(timeout)))
+            .map_err(|error| self.convert_timeout(error, timeout))
+    }
+
+    /// Posts a JSON object for a request that can take up to `timeout`.
+    #[track_caller]
+    pub(crate) fn post_long(
+        &self,
+        path: &str,
+        object: String,
+        timeout: Duration,
+    ) -> Result<JsonValue, Error> {
+        let request = self.request(Method::Post, path).with_body(object);
+        self.json(path, request.with_header("Content-Type", "application/json"))
+            .map_err(|error| self.convert_timeout(error, timeout))
+    }
+
+    fn convert_timeout(&self, error: Error, timeout: Duration) -> Error {
+        match message_of(&error, "TIMEOUT") {
+            Some(state) => self.record_error(Error::Timeout { after: timeout, state }),
+            None => error,
+        }
     }
 
     #[track_caller]
@@ -204,7 +220,7 @@ impl Api {
     /// Sends a request from another thread, which ends at the latest with the process.
     fn send(&self, path: &str, request: Request) -> Result<Response, Error> {
         let (sender, receiver) = mpsc::channel();
-        let is_long = LONG_REQUESTS.contains(&path) || path.contains("timeout=");
+        let is_long = LONG_REQUESTS.contains(&path) || path.contains("timeout=") || path.ends_with("/poll");
         let on_failure = sender.clone();
         let interrupt = move |failure: &str| {
             drop(on_failure.send(Err(Error::new(ErrorKind::ExpectationFailed, failure.to_owned()))))

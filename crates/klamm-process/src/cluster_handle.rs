@@ -35,6 +35,8 @@ pub(crate) struct ClusterHandle {
     pub(crate) created_topics: Vec<TopicSpec>,
     pub(crate) reporter: Reporter,
     pub(crate) test_lock: TestLock,
+    /// The id of the test that has the shared cluster.
+    pub(crate) test: Mutex<Option<i64>>,
     faults_must_fire: bool,
     injected: Mutex<Vec<InjectedFault>>,
     /// The id of the current test's first fault.
@@ -59,6 +61,7 @@ impl ClusterHandle {
             startup_info,
             created_topics,
             test_lock: TestLock::default(),
+            test: Mutex::default(),
             faults_must_fire,
             injected: Mutex::default(),
             first_fault: AtomicU32::default(),

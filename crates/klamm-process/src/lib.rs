@@ -103,7 +103,7 @@ pub use clock::Clock;
 pub use cluster::Cluster;
 #[cfg(feature = "macros")]
 pub use klamm_macros::test;
-pub use klamm_test_support::{ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
+pub use klamm_test_support::{Payload, ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
 #[cfg(feature = "services")]
 pub use klamm_test_support::{Service, ServiceOutcome};
 pub use klamm_types::{ApiKey, BrokerId, Error, ErrorCode, ErrorKind, NodeId, TopicPartition, TopicSpec};

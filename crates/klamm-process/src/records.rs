@@ -1,12 +1,13 @@
 //! Produces and reads records without a client.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use klamm_test_support::api::{DEFAULT_TIMEOUT, block_on};
 use klamm_test_support::{ProducerRecord, RecordMetadata};
 use tinyjson::JsonValue;
 
-use crate::api::{Api, path_segment};
+use crate::api::path_segment;
 use crate::cluster::Cluster;
 use crate::inspect::partition_path;
 use crate::json::{Json as _, object};
@@ -19,20 +20,64 @@ const PAGE_SIZE: usize = 1_000;
 /// # Records
 impl Cluster {
     /// Produces one record with `acks=all`, and returns its partition and offset. A string or a
-    /// byte vector is a record with that value.
+    /// byte vector is a record with that value. The topic's schemas [encode](crate::Payload) text.
+    ///
+    /// Request faults apply to it. It is retried after a retriable error, and is not idempotent.
     ///
     /// # Errors
     ///
     /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist,
-    /// or an error if it has no running leader or the leader rejects the record.
+    /// or an error if the record does not match its schema, or if the leader rejects it or has not
+    /// accepted it after 30 seconds.
     #[track_caller]
     pub fn produce(
         &self,
         topic: &str,
         record: impl Into<ProducerRecord>,
     ) -> impl Future<Output = Result<RecordMetadata, Error>> {
-        let (topic, record) = (topic.to_owned(), record.into());
-        self.handle().api.spawn(move |api| produce(api, &topic, &record))
+        let produced = self.produce_all(topic, [record]);
+        async { Ok(produced.await?[0]) }
+    }
+
+    /// Produces records in batches, as [`Cluster::produce`] does. Returns their partitions and
+    /// offsets in the same order.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::produce`]. Nothing is written if a record does not match its schema.
+    #[track_caller]
+    pub fn produce_all(
+        &self,
+        topic: &str,
+        records: impl IntoIterator<Item: Into<ProducerRecord>>,
+    ) -> impl Future<Output = Result<Vec<RecordMetadata>, Error>> {
+        let records = Vec::from_iter(records.into_iter().map(|record| to_json(record.into())));
+        let path = format!("/v1/topics/{}/produce", path_segment(topic));
+        self.handle().api.spawn(move |api| {
+            let response = api.post_long(&path, object([("records", records.into())]), DEFAULT_TIMEOUT)?;
+            let position = |at: &JsonValue| {
+                RecordMetadata::new(
+                    at.at("partition").int_or_minus_one(),
+                    at.at("offset").number().unwrap_or(-1),
+                )
+            };
+            Ok(response.at("records").elements().iter().map(position).collect())
+        })
+    }
+
+    /// Deletes all records of these topics, or of all but Kafka's internal topics if the slice is
+    /// empty. Their offsets continue, and clients stay connected.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if a topic does not exist, or a partition is unavailable for 30 seconds.
+    #[track_caller]
+    pub fn clear_topics(&self, topics: &[&str]) -> impl Future<Output = Result<(), Error>> {
+        let topics = Vec::from_iter(topics.iter().map(|topic| JsonValue::from(topic.to_string())));
+        let body = object([("topics", topics.into())]);
+        self.handle()
+            .api
+            .spawn(move |api| api.post_long("/v1/records/clear", body, DEFAULT_TIMEOUT).map(drop))
     }
 
     /// Reads one partition, where [`Cluster::wait_for_records`] waits for a whole topic.
@@ -107,22 +152,31 @@ impl Cluster {
     }
 }
 
-fn produce(api: &Api, topic: &str, record: &ProducerRecord) -> Result<RecordMetadata, Error> {
-    let encoded = |bytes: Option<&[u8]>| bytes.map_or(JsonValue::Null, |bytes| base64::encode(bytes).into());
-    let mut headers = Vec::new();
-    for (key, value) in &record.headers {
-        let fields =
-            [("key".to_owned(), key.clone().into()), ("value_base64".to_owned(), encoded(Some(value)))];
-        headers.push(JsonValue::Object(fields.into()));
+fn to_json(record: ProducerRecord) -> JsonValue {
+    let mut fields = HashMap::new();
+    for (name, data, is_text) in
+        [("key", record.key, record.is_key_text), ("value", record.value, record.is_value_text)]
+    {
+        let Some(data) = data else { continue };
+        match str::from_utf8(&data) {
+            Ok(text) if is_text => fields.insert(name.to_owned(), text.to_owned().into()),
+            _ => fields.insert(format!("{name}_base64"), base64::encode(&data).into()),
+        };
     }
-    let body = object([
-        ("key_base64", encoded(record.key.as_deref())),
-        ("value_base64", encoded(record.value.as_deref())),
-        ("headers", headers.into()),
-        ("partition", record.partition.map_or(JsonValue::Null, |partition| f64::from(partition).into())),
-    ]);
-    let response = api.post_json(&format!("/v1/topics/{}/records", path_segment(topic)), body)?;
-    let position = String::from_utf8_lossy(&response).trim_end().parse().unwrap_or(JsonValue::Null);
-    let offset = position.at("offset").number().unwrap_or(-1);
-    Ok(RecordMetadata::new(position.at("partition").int_or_minus_one(), offset))
+    let mut headers = Vec::new();
+    for (key, value) in record.headers {
+        let value = base64::encode(&value);
+        headers.push(JsonValue::Object(
+            [("key".to_owned(), key.into()), ("value_base64".to_owned(), value.into())].into(),
+        ));
+    }
+    fields.insert("headers".to_owned(), headers.into());
+    fields.extend(record.partition.map(|partition| ("partition".to_owned(), f64::from(partition).into())));
+    let mut schema = HashMap::new();
+    schema.extend(record.subject.map(|subject| ("subject".to_owned(), subject.into())));
+    schema.extend(record.version.map(|version| ("version".to_owned(), f64::from(version).into())));
+    if !schema.is_empty() {
+        fields.insert("value_schema".to_owned(), JsonValue::Object(schema));
+    }
+    JsonValue::Object(fields)
 }

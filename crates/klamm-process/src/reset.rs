@@ -62,7 +62,7 @@ fn reset(api: &Api, topics: &[TopicSpec]) -> Result<(), Error> {
 }
 
 /// Restores the cluster's faults, nodes and clock.
-pub(crate) fn restore(api: &Api) -> Result<(), Error> {
+fn restore(api: &Api) -> Result<(), Error> {
     *lock(&api.paused_at_zero_scale) = None;
     api.post("/v1/restore").map(drop)
 }

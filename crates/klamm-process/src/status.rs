@@ -1,6 +1,7 @@
 //! Reads the status types from the control API's responses.
 
 use klamm_types::StrBytes;
+use klamm_types::state::DecodedRecord;
 use klamm_types::state::{
     GroupState, GroupStatus, GroupType, GroupView, LeaderRecoveryState, LogRecord, NodeRole, NodeState,
     NodeStatus, PartitionStatus, RecordHeader, ReplicaStatus,
@@ -107,6 +108,11 @@ pub(crate) fn record(value: &JsonValue) -> LogRecord {
         key: header.at("key").string_or_empty(),
         value: bytes(header, "value").map(Into::into),
     };
+    let decoded = |json: &str, error: &str| {
+        let text = |field| value.at(field).as_text().map(str::to_owned);
+        text(json).map(Ok).or_else(|| text(error).map(Err))
+    };
+    let (key, decoded_value) = (decoded("decoded_key", "key_error"), decoded("decoded_value", "value_error"));
     LogRecord {
         partition: value.at("partition").int_or_minus_one(),
         offset: offset(value.at("offset")),
@@ -117,10 +123,12 @@ pub(crate) fn record(value: &JsonValue) -> LogRecord {
         timestamp: value.at("timestamp").number().unwrap_or(-1),
         is_log_append_time: value.at("timestamp_type").as_text() == Some("LogAppendTime"),
         headers: value.at("headers").elements().iter().map(header).collect(),
+        decoded: (key.is_some() || decoded_value.is_some())
+            .then(|| Box::new(DecodedRecord { key, value: decoded_value })),
     }
 }
 
-/// Returns the bytes of a key or value. The API sends them as a string, and also as base64 if they
+/// Returns the bytes of a key or value. The API sends them as a string, or as base64 if they
 /// are not valid UTF-8.
 fn bytes(record: &JsonValue, field: &str) -> Option<Vec<u8>> {
     let decoded = record.at(&format!("{field}_base64")).as_text().and_then(base64::decode);

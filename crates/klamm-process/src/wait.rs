@@ -7,7 +7,8 @@ use tinyjson::JsonValue;
 
 use crate::api::{Api, path_segment};
 use crate::cluster::Cluster;
-use crate::json::Json as _;
+use crate::json::{Json as _, object};
+use crate::line::time;
 use crate::state::{LogRecord, World};
 use crate::{BrokerId, Error, NodeId};
 
@@ -26,9 +27,53 @@ impl Cluster {
         topic: &str,
         count: usize,
     ) -> Result<Vec<LogRecord>, Error> {
-        let path = format!("/v1/topics/{}/committed-records?count={count}", path_segment(topic));
-        let records = self.send_wait(format!("wait_for_records({topic:?}, {count})"), path, timeout).await?;
-        Ok(records.elements().iter().map(crate::status::record).collect())
+        let wait = self.poll_records(timeout, topic, count, None::<fn(&LogRecord) -> bool>);
+        self.handle().api.monitor.wait(&format!("wait_for_records({topic:?}, {count})"), wait).await
+    }
+
+    /// Like [`Cluster::wait_for_matching_records`], with a custom timeout.
+    pub async fn wait_for_matching_records_for(
+        &self,
+        timeout: Duration,
+        topic: &str,
+        count: usize,
+        condition: impl FnMut(&LogRecord) -> bool,
+    ) -> Result<Vec<LogRecord>, Error> {
+        let wait = self.poll_records(timeout, topic, count, Some(condition));
+        self.handle()
+            .api
+            .monitor
+            .wait(&format!("wait_for_matching_records({topic:?}, {count}, ..)"), wait)
+            .await
+    }
+
+    async fn poll_records(
+        &self,
+        timeout: Duration,
+        topic: &str,
+        count: usize,
+        mut condition: Option<impl FnMut(&LogRecord) -> bool>,
+    ) -> Result<Vec<LogRecord>, Error> {
+        self.handle().reporter.track_current_test();
+        let (mut matches, mut cursor) = (Vec::<LogRecord>::new(), JsonValue::Null);
+        loop {
+            let path = format!("/v1/topics/{}/poll", path_segment(topic));
+            let body = object([
+                ("count", (count as f64).into()),
+                ("matched", (matches.len() as f64).into()),
+                ("has_condition", condition.is_some().into()),
+                ("timeout", time(timeout).into()),
+                ("cursor", cursor),
+            ]);
+            let page = self.handle().api.spawn(move |api| api.post_long(&path, body, timeout)).await?;
+            let records = page.at("records").elements().iter().map(crate::status::record);
+            matches.extend(records.filter(|record| condition.as_mut().is_none_or(|is_met| is_met(record))));
+            if page.at("complete").is_true() && matches.len() >= count {
+                matches.sort_by_key(|record| (record.partition, record.offset));
+                return Ok(matches);
+            }
+            cursor = page.at("cursor").clone();
+        }
     }
 
     /// Like [`Cluster::wait_until_consuming`], with a custom timeout.

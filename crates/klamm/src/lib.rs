@@ -99,7 +99,7 @@ pub use cluster::Cluster;
 pub use explore::Exploration;
 #[cfg(feature = "macros")]
 pub use klamm_macros::test;
-pub use klamm_test_support::{ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
+pub use klamm_test_support::{Payload, ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
 #[cfg(feature = "services")]
 pub use klamm_test_support::{Service, ServiceOutcome};
 pub use klamm_types::{ApiKey, BrokerId, Error, ErrorCode, ErrorKind, NodeId, TopicPartition, TopicSpec};
@@ -109,8 +109,4 @@ pub use steps::run_scenario;
 
 fn str_bytes(str_bytes: &str) -> klamm_wire::StrBytes {
     klamm_wire::StrBytes::from_string(str_bytes.to_owned())
-}
-
-fn topic_partition(topic: &str, partition: i32) -> klamm_common::TopicPartition {
-    klamm_common::TopicPartition::new(str_bytes(topic), partition)
 }

@@ -1,25 +1,24 @@
 //! Produces and reads records without a client.
 
-use std::sync::atomic::Ordering;
+use std::borrow::Cow;
 use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_diagnosis::explain::describe_wait;
-use klamm_server::{RecordBatch, WaitError, block_on};
+use klamm_server::records::{SchemaChoice, record};
+use klamm_server::{NewRecord, WaitError, block_on};
 use klamm_test_support::api::DEFAULT_TIMEOUT;
 use klamm_test_support::{ProducerRecord, RecordMetadata};
-use klamm_wire::{BatchBuilder, partition_for_key};
 use klamm_world::{LogRecord, World};
 
 use crate::cluster::Cluster;
-use crate::error::invalid_input;
 use crate::waits::wait_error;
 use crate::{Error, ErrorKind};
 
 /// # Records
 impl Cluster {
     /// Produces one record with `acks=all`, and returns its partition and offset. A string or a
-    /// byte vector is a record with that value.
+    /// byte vector is a record with that value. The topic's schemas [encode](crate::Payload) text.
     ///
     /// Request faults apply to it. It is retried after a retriable error, and is not idempotent.
     ///
@@ -39,46 +38,43 @@ impl Cluster {
     /// # Errors
     ///
     /// Returns [`ErrorKind::NotFound`] if the partition does not exist.
-    /// Returns an error if the leader rejects the record, or has not accepted it after 30 seconds.
+    /// Returns an error if the record does not match its schema, or if the leader rejects it or has
+    /// not accepted it after 30 seconds.
     pub async fn produce(
         &self,
         topic: &str,
         record: impl Into<ProducerRecord>,
     ) -> Result<RecordMetadata, Error> {
-        let record = record.into();
-        let partition = self.choose_partition(topic, &record)?;
-        let timestamp = self.handle().inspect(|world| world.settings().wall_epoch.millis())
-            + i64::try_from(self.clock().elapsed().as_millis()).unwrap_or_default();
-        let headers: Vec<_> =
-            record.headers.iter().map(|(key, value)| (key.as_bytes(), Some(&value[..]))).collect();
-        let mut batch = BatchBuilder::new();
-        batch.push(timestamp, record.key.as_deref(), record.value.as_deref(), &headers);
-        let batch = batch.build().map_err(|error| invalid_input(format!("invalid record: {error}")))?;
-        let batch = RecordBatch {
-            offset: None,
-            partition: crate::topic_partition(topic, partition),
-            bytes: batch.to_bytes(),
-            source: "produce".to_owned(),
-        };
-        let offset = self
-            .call(format!("produce({topic:?}, ..)"), self.server().append(&batch, DEFAULT_TIMEOUT))
-            .await?;
-        Ok(RecordMetadata::new(partition, offset))
+        Ok(self.produce_all(topic, [record]).await?[0])
     }
 
-    /// Returns the record's own partition, or else the one that the Java client would choose.
-    fn choose_partition(&self, topic: &str, record: &ProducerRecord) -> Result<i32, Error> {
-        self.partition(topic, record.partition.unwrap_or(0))?;
-        if let Some(partition) = record.partition {
-            return Ok(partition);
-        }
-        let count = self.handle().inspect(|world| world.topics().get(topic.as_bytes()).copied());
-        let count = count.and_then(|count| usize::try_from(count).ok()).unwrap_or(1);
-        let partition = match &record.key {
-            Some(key) => partition_for_key(key, count),
-            None => self.handle().unkeyed_records.fetch_add(1, Ordering::Relaxed) % count,
-        };
-        Ok(i32::try_from(partition).unwrap_or_default())
+    /// Produces records in batches, as [`Cluster::produce`] does. Returns their partitions and
+    /// offsets in the same order.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::produce`]. Nothing is written if a record does not match its schema.
+    pub async fn produce_all(
+        &self,
+        topic: &str,
+        records: impl IntoIterator<Item: Into<ProducerRecord>>,
+    ) -> Result<Vec<RecordMetadata>, Error> {
+        let records = records.into_iter().map(|record| new_record(record.into())).collect();
+        let produce = self.server().produce_records(topic, records, DEFAULT_TIMEOUT);
+        let positions = self.call(format!("produce({topic:?}, ..)"), produce).await?;
+        Ok(positions.into_iter().map(|at| RecordMetadata::new(at.partition, at.offset)).collect())
+    }
+
+    /// Deletes all records of these topics, or of all but Kafka's internal topics if the slice is
+    /// empty. Their offsets continue, and clients stay connected.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if a topic does not exist, or a partition is unavailable for 30 seconds.
+    pub async fn clear_topics(&self, topics: &[&str]) -> Result<(), Error> {
+        let clear =
+            self.server().clear_topics(topics.iter().map(ToString::to_string).collect(), DEFAULT_TIMEOUT);
+        self.call(format!("clear_topics({topics:?})"), clear).await.map(drop)
     }
 
     /// Reads one partition, where [`Cluster::wait_for_records`] waits for a whole topic.
@@ -144,12 +140,29 @@ impl Cluster {
         partition: i32,
         read: impl FnOnce(&World, NodeId) -> Option<Vec<LogRecord>>,
     ) -> Result<Vec<LogRecord>, Error> {
-        self.handle().inspect(|world| {
+        let mut records = self.handle().inspect(|world| {
             let leader = self.partition(topic, partition)?.leader;
             leader.and_then(|leader| read(world, leader)).ok_or_else(|| {
                 let message = format!("{topic}-{partition} has no running leader; start one of its replicas");
                 Error::new(ErrorKind::Unavailable, message)
             })
-        })
+        })?;
+        self.server().decode_records(topic, &mut records);
+        Ok(records)
     }
+}
+
+fn new_record(given: ProducerRecord) -> NewRecord {
+    let ProducerRecord { key, value, headers, partition, subject, version, .. } = given;
+    let record = record::ProducerRecord {
+        partition,
+        key: key.map(Cow::Owned),
+        value: value.map(Cow::Owned),
+        headers: headers.into_iter().map(|(key, value)| (key.into_bytes(), Some(value))).collect(),
+        ..Default::default()
+    };
+    let value_schema = SchemaChoice { subject, version, message: None };
+    let is_encoded = given.is_value_text || value_schema != SchemaChoice::default();
+    let key_schema = given.is_key_text.then(SchemaChoice::default);
+    NewRecord { record, key_schema, value_schema: is_encoded.then_some(value_schema) }
 }

@@ -3,7 +3,7 @@
 use std::ops::Deref;
 use std::panic::Location;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use klamm_server::{ClientSettings, Server, ServerSettings};
@@ -42,10 +42,9 @@ pub(crate) struct ServerHandle {
     /// The faults that are exempt from `faults_must_fire`.
     pub(crate) optional_faults: Mutex<Vec<FaultId>>,
     /// The id of the current test's first fault.
-    first_fault: AtomicU32,
-    /// The number of produced records without a key or partition, which spreads them over
-    /// partitions.
-    pub(crate) unkeyed_records: AtomicUsize,
+    pub(crate) first_fault: AtomicU32,
+    /// The number of tests that have begun on the shared cluster.
+    pub(crate) tests: AtomicU64,
     /// Whether the runner of `#[klamm::test]` has ended the test.
     is_closed: AtomicBool,
 }
@@ -75,7 +74,7 @@ impl ServerHandle {
             injected_at: Mutex::default(),
             optional_faults: Mutex::default(),
             first_fault: AtomicU32::default(),
-            unkeyed_records: AtomicUsize::default(),
+            tests: AtomicU64::default(),
             is_closed: AtomicBool::default(),
         }
     }
@@ -99,7 +98,6 @@ impl ServerHandle {
         self.injected_at.get_mut().clear();
         self.optional_faults.get_mut().clear();
         *self.first_fault.get_mut() = 0;
-        *self.unkeyed_records.get_mut() = 0;
         *self.printed_warnings.get_mut() = 0;
         self.history = LiveHistory::new(&self.server, Arc::clone(self.monitor()), self.report_mode);
         self.reporter.set_evidence(self.history.clone());

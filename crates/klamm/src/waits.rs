@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_diagnosis::explain::describe_wait;
-use klamm_server::{NodeError, WaitError};
+use klamm_server::{NodeError, RecordWait, WaitError};
 use klamm_world::{LogRecord, World};
 
 use crate::cluster::Cluster;
@@ -26,8 +26,26 @@ impl Cluster {
         topic: &str,
         count: usize,
     ) -> Result<Vec<LogRecord>, Error> {
-        let wait = self.server().wait_for_records(topic, count, timeout, describe_wait);
+        let wait = RecordWait { topic, count, has_condition: false, timeout, describe: describe_wait };
+        let wait = self.server().wait_for_records(wait, |_| true);
         self.run_wait(format!("wait_for_records({topic:?}, {count})"), timeout, wait).await
+    }
+
+    /// Like [`Cluster::wait_for_matching_records`], with a custom timeout.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_for_matching_records`].
+    pub async fn wait_for_matching_records_for(
+        &self,
+        timeout: Duration,
+        topic: &str,
+        count: usize,
+        condition: impl FnMut(&LogRecord) -> bool,
+    ) -> Result<Vec<LogRecord>, Error> {
+        let wait = RecordWait { topic, count, has_condition: true, timeout, describe: describe_wait };
+        let wait = self.server().wait_for_records(wait, condition);
+        self.run_wait(format!("wait_for_matching_records({topic:?}, {count}, ..)"), timeout, wait).await
     }
 
     /// Like [`Cluster::wait_until_consuming`], with a custom timeout.

@@ -14,19 +14,20 @@ def test_session_cluster_is_checked_and_restored_after_each_test(pytester, monke
 
         @pytest.fixture(scope="session")
         def klamm_session_options():
-            return {"topics": ["t:1:3"]}
+            return {"topics": ["t:1:3", "u"]}
 
         @pytest.fixture
         def service(klamm_session):
             yield klamm_session
             # The cluster is restored before the fixtures close their clients.
             assert len(klamm_session.partition("t", 0).isr) == 3
+            klamm_session.produce("u", "shutdown")
         """
     )
     pytester.makepyfile(
         test_suite="""
         def test_fails(service):
-            service.run("producer p\\nproduce p kept")
+            service.run("producer p\\nproduce p kept to=t-0")
             service.fail_over("t", 0)
             service.on("Produce").drop()
             service.clock.pause()
@@ -36,11 +37,12 @@ def test_session_cluster_is_checked_and_restored_after_each_test(pytester, monke
             service.on("Produce").drop()
 
         def test_next(service):
-            service.run("producer p\\nproduce p new")
+            service.run("producer p\\nproduce p new to=t-0")
             assert [record.value for record in service.records("t", 0)] == ["kept", "new"]
             partition = service.partition("t", 0)
             assert partition.leader == partition.replicas[0]
             assert not service.clock.paused
+            assert service.wait_for_records("u", 0) == []
         """
     )
     outcome = pytester.runpytest_subprocess()

@@ -1,14 +1,16 @@
-//! Changes users and ACLs of a running cluster through the admin API.
+//! Changes users, ACLs and topic configurations of a running cluster through the admin API.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_common::scram::ScramMechanism;
-use klamm_metadata::{Acl, MetadataImage};
+use klamm_metadata::{Acl, ConfigResource, ConfigResourceKind, MetadataImage};
 use klamm_types::{Error, ErrorKind};
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
+use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::{
-    AlterUserScramCredentialsRequest, CreateAclsRequest, DeleteAclsRequest, ResponseKind,
+    AlterUserScramCredentialsRequest, CreateAclsRequest, DeleteAclsRequest, IncrementalAlterConfigsRequest,
+    ResponseKind,
 };
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::World;
@@ -22,6 +24,9 @@ use crate::topics::live_broker;
 
 /// Timeout, in real time, for a change to reach every broker.
 const TIMEOUT: Duration = Duration::from_secs(30);
+/// The ids of `AlterConfigOp.OpType`.
+const SET: i8 = 0;
+const DELETE: i8 = 1;
 
 /// Creates or updates a user's SCRAM credentials.
 pub(crate) async fn alter_user(driver: &Arc<Driver>, user: &User) -> Result<(), Error> {
@@ -68,12 +73,45 @@ pub(crate) async fn delete_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), Er
     change_metadata(driver, "cannot delete the ACL".to_owned(), Request::DeleteAcls(request)).await
 }
 
+/// Returns a topic's own value of a setting.
+pub(crate) fn topic_config(driver: &Driver, topic: &str, key: &str) -> Option<StrBytes> {
+    driver.read(|state| {
+        state
+            .world
+            .last_known_metadata()?
+            .configs
+            .value(&ConfigResource::topic(topic.to_owned()), key)
+            .cloned()
+    })
+}
+
+/// Sets a topic's own value of a setting, or removes it.
+pub(crate) async fn set_topic_config(
+    driver: &Arc<Driver>,
+    topic: &str,
+    key: &'static str,
+    value: Option<&str>,
+) -> Result<(), Error> {
+    let config = AlterableConfig::default()
+        .with_name(key.into())
+        .with_config_operation(if value.is_some() { SET } else { DELETE })
+        .with_value(value.map(|value| value.to_owned().into()));
+    let resource = AlterConfigsResource::default()
+        .with_resource_type(ConfigResourceKind::Topic as i8)
+        .with_resource_name(topic.to_owned().into())
+        .with_configs(vec![config]);
+    let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
+    let context = format!("cannot change {key} of topic {topic}");
+    change_metadata(driver, context, Request::IncrementalAlterConfigs(request)).await
+}
+
 /// Sends a request that changes metadata, and waits until every broker has applied the change.
 async fn change_metadata(driver: &Arc<Driver>, context: String, request: Request) -> Result<(), Error> {
     let change = Change::new(context, TIMEOUT);
     let (key, version) = match &request {
         Request::AlterUserScramCredentials(_) => (ApiKey::AlterUserScramCredentials, 0),
         Request::CreateAcls(_) => (ApiKey::CreateAcls, 3),
+        Request::IncrementalAlterConfigs(_) => (ApiKey::IncrementalAlterConfigs, 1),
         _ => (ApiKey::DeleteAcls, 3),
     };
     let changed = async {
@@ -103,6 +141,9 @@ pub(crate) fn check_response(change: &Change, response: Option<Response>) -> Res
         }
         ResponseKind::CreatePartitions(body) => {
             body.results.into_iter().next().map(|topic| (topic.error_code, topic.error_message))
+        }
+        ResponseKind::IncrementalAlterConfigs(body) => {
+            body.responses.into_iter().next().map(|resource| (resource.error_code, resource.error_message))
         }
         ResponseKind::DeleteTopics(body) => body.responses.first().map(|topic| (topic.error_code, None)),
         ResponseKind::DeleteAcls(body) => {

@@ -40,6 +40,7 @@ use crate::recording::network_capture::CaptureBuffer;
 use crate::recording::recorder::{FileRecorder, MemoryRecorder, NoRecording};
 use crate::recording::trace::TraceStream;
 use crate::runtime::Threads;
+use crate::scopes::Scopes;
 use crate::storage::disk_errors::DiskErrors;
 use crate::storage::write_barrier::WriteBarrier;
 
@@ -122,7 +123,10 @@ pub(crate) struct State {
     resets: SortedMap<NodeId, u64>,
     /// For each listener, its node and its desired state.
     listening: Vec<(NodeId, watch::Sender<ListenerState>)>,
-    overrides: Overrides,
+    pub(crate) overrides: Overrides,
+    pub(crate) scopes: Scopes,
+    /// The number of records without a key or a partition that tests have produced.
+    pub(crate) unkeyed_records: u64,
     outputs: Vec<Output>,
     /// The connections to wake after the lock is released.
     wakes: Vec<Arc<Outbox>>,
@@ -179,6 +183,8 @@ impl Driver {
             wakes: Vec::new(),
             lock_holder: None,
             fault_closes: 0,
+            scopes: Scopes::default(),
+            unkeyed_records: 0,
             findings_start: klamm_common::EventId(0),
             timer_deadline: Timestamp::MAX,
             idle_searches: 0,

@@ -28,6 +28,7 @@ mod schema_registry;
 #[cfg(not(feature = "schema-registry"))]
 #[path = "no_schema_registry.rs"]
 mod schema_registry;
+mod scopes;
 mod secrets;
 mod seed;
 mod server;
@@ -63,9 +64,11 @@ pub use runtime::block_on;
 #[cfg(feature = "schema-registry")]
 pub use schema_registry::HostedRegistry;
 pub use schema_registry::report_schemas;
+pub use scopes::TestId;
 pub use secrets::process_secrets;
 pub use seed::{has_seed_variable, seed_hint};
 pub use server::fail_over::FailOverError;
+pub use server::produce::{Batches, NewRecord, Position};
 pub use server::records::{InitialRecords, RecordBatch};
 pub use server::restore::RestoreError;
 pub use server::setup::{Setup, SetupConnection};
@@ -76,4 +79,4 @@ pub use storage::data_dir::{
 };
 pub use storage::initial_disks::InitialDisks;
 pub use storage::load_times::store_imported_topics;
-pub use wait::{DescribeWait, WaitError, summarize_state};
+pub use wait::{Cursor, DescribeWait, Page, RecordWait, WaitError, summarize_state};

@@ -2,6 +2,7 @@
 //! the other methods of [`Server`].
 
 mod admin;
+mod clear;
 mod clock;
 mod explore;
 pub(crate) mod fail_over;
@@ -9,9 +10,11 @@ mod faults;
 pub(crate) mod maintenance;
 mod new_address;
 mod nodes;
+pub(crate) mod produce;
 mod recording;
 pub(crate) mod records;
 pub(crate) mod restore;
+mod scopes;
 pub(crate) mod setup;
 mod shutdown;
 mod start;

@@ -114,6 +114,24 @@ impl Registry {
         })
     }
 
+    /// Like [`Registry::decode`], but returns only the JSON, or a clause with the reason for an
+    /// error.
+    pub fn decode_to_json(
+        &self,
+        payload: &[u8],
+        id_header: Option<&[u8]>,
+        subject: Option<&str>,
+    ) -> Option<Result<String, String>> {
+        let (id, data) = framing::split(payload, id_header)?;
+        let Ok(version) = self.find(id, subject) else {
+            return Some(Err(format!("the schema id {id} is not registered")));
+        };
+        let schema = version.definition.schema_for_records().map_err(|error| error.to_string());
+        Some(schema.and_then(|schema| {
+            schema.decode_to_json(&data).map_err(|error| format!("it does not match schema {id}: {error}"))
+        }))
+    }
+
     /// Like [`Registry::decode`], but returns the result or the error in a form for display.
     pub fn decode_for_display(
         &self,

@@ -11,6 +11,7 @@ mod error;
 mod error_code;
 pub mod fault;
 pub mod findings;
+mod glob;
 mod ids;
 mod ordinal;
 mod security_protocol;
@@ -23,6 +24,7 @@ pub use address::{Address, host_port};
 pub use api_key::ApiKey;
 pub use error::{Error, ErrorKind};
 pub use error_code::ErrorCode;
+pub use glob::matches_glob;
 pub use ids::{BrokerId, ClientId, ConnectionId, NodeId, TopicPartition};
 #[cfg(feature = "kafka-protocol")]
 pub use kafka_protocol::protocol::StrBytes;

@@ -34,11 +34,6 @@ pub const GROUP_APIS: [ApiKey; 24] = [
     ApiKey::TxnOffsetCommit,
 ];
 
-/// Returns `true` if a request names a group, which must not be empty.
-pub fn names_group(request: &Request, group: &str) -> bool {
-    any_group_matches(request, &mut |id| **id == *group)
-}
-
 /// Returns `true` if `is_match` accepts any group id in the request. A field that the request's
 /// version does not have is an empty id.
 pub fn any_group_matches(request: &Request, is_match: &mut dyn FnMut(&StrBytes) -> bool) -> bool {
@@ -85,6 +80,10 @@ mod tests {
     use crate::messages::FindCoordinatorRequest;
     use crate::messages::OffsetFetchRequest;
     use crate::messages::offset_fetch_request::OffsetFetchRequestGroup;
+
+    fn names_group(request: &Request, group: &str) -> bool {
+        any_group_matches(request, &mut |id| **id == *group)
+    }
 
     #[test]
     fn batched_request_names_each_of_its_groups() {

@@ -18,11 +18,6 @@ pub const TRANSACTION_APIS: [ApiKey; 8] = [
     ApiKey::TxnOffsetCommit,
 ];
 
-/// Returns `true` if a request names a transactional id, which must not be empty.
-pub fn names_transactional_id(request: &Request, transactional_id: &str) -> bool {
-    any_transactional_id_matches(request, &mut |id| **id == *transactional_id)
-}
-
 /// Returns `true` if `is_match` accepts any transactional id in the request. A field that the
 /// request's version does not have is an empty id.
 pub fn any_transactional_id_matches(request: &Request, is_match: &mut dyn FnMut(&StrBytes) -> bool) -> bool {

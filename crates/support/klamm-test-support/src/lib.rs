@@ -32,7 +32,7 @@ pub use self::harness::warn_about_test;
 pub use self::monitor::{Monitor, Registration};
 use self::name::Name;
 pub use self::not_found::{unknown_node, unknown_user};
-pub use self::producer_record::{ProducerRecord, RecordMetadata};
+pub use self::producer_record::{Payload, ProducerRecord, RecordMetadata};
 pub use self::reporter::Reporter;
 pub use self::runner::{TestOutcome, TestRunner, TestedCluster};
 #[cfg(feature = "tokio")]

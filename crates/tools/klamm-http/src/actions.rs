@@ -12,7 +12,10 @@ use crate::routes::steps::Steps;
 pub(crate) const SOURCE_HEADER: &str = "klamm-source";
 
 /// The first path segments of the routes that tests use to control a cluster.
-const CONTROLS: [&str; 6] = ["clock", "faults", "nodes", "restore", "steps", "topics"];
+const CONTROLS: [&str; 7] = ["clock", "faults", "nodes", "records", "restore", "steps", "topics"];
+
+/// The size above which a report omits the body of a request.
+const MAX_SHOWN_BODY: usize = 64 << 10;
 
 /// Parses the source header. An invalid one is ignored, because it must not fail a test's call.
 pub(crate) fn source_line(header: &[u8]) -> Option<SourceLine> {
@@ -45,13 +48,13 @@ pub(crate) enum Action {
 /// Describes a request, or returns `None` if it is not an action of a test.
 pub(crate) fn describe(route: &Route, request: &ApiRequest) -> Option<Action> {
     let path = route.path.strip_prefix("/v1/")?;
-    let is_control =
-        CONTROLS.contains(&path.split('/').next()?) && path != "steps/end" && !path.ends_with("/search");
+    let is_read = path.ends_with("/search") || path.ends_with("/poll");
+    let is_control = CONTROLS.contains(&path.split('/').next()?) && path != "steps/end" && !is_read;
     if route.method == "GET" || !is_control {
         return None;
     }
-    if let Ok(Steps { steps }) = request.body(Some("steps"))
-        && route.text_field == Some("steps")
+    if route.text_field == Some("steps")
+        && let Ok(Steps { steps }) = request.body(Some("steps"))
     {
         return Some(Action::Steps(steps.text()));
     }
@@ -62,7 +65,10 @@ pub(crate) fn describe(route: &Route, request: &ApiRequest) -> Option<Action> {
     });
     let segments: Vec<_> = segments.collect();
     let label = if route.method == "POST" { segments.last()? } else { &route.method };
-    let body = String::from_utf8_lossy(&request.body);
+    let body = match request.body.len() {
+        ..=MAX_SHOWN_BODY => String::from_utf8_lossy(&request.body),
+        size => format!("({size} bytes)").into(),
+    };
     let description = format!("{} /v1/{} {body}", route.method, segments.join("/"));
     Some(Action::Request { label: (*label).to_owned(), description })
 }

@@ -71,7 +71,14 @@ pub(crate) fn error(error: ApiError) -> HttpResponse {
 /// Converts a handler's reply to an HTTP response. Must be called within a tokio runtime.
 pub(crate) fn reply(reply: Reply) -> HttpResponse {
     match reply {
-        Reply::Json(value) => json(&value),
+        Reply::Json(json) => encoded_json(json),
+        Reply::JsonStream(mut pieces) => {
+            let (sender, chunks) = mpsc::channel(1);
+            tokio::task::spawn_blocking(move || {
+                pieces.all(|piece| sender.blocking_send(piece.into()).is_ok())
+            });
+            with_content_type("application/json", ChunkedBody { chunks, remaining: None }.boxed())
+        }
         Reply::Text(content_type, text) => with_content_type(content_type, Full::new(text.into()).boxed()),
         Reply::Bytes(bytes) => with_content_type("application/octet-stream", Full::new(bytes.into()).boxed()),
         Reply::File(file, len) => {

@@ -17,9 +17,6 @@ use crate::request::ApiRequest;
 use crate::route::{Reply, Route};
 use crate::{actions, openapi, path, web_ui};
 
-/// The maximum size of a request body: the largest scenario as a JSON string, plus some overhead.
-const MAX_BODY: usize = 4 << 20;
-
 /// Everything that one listener serves.
 pub(crate) struct Site {
     pub(crate) content: Content,
@@ -106,7 +103,7 @@ async fn dispatch(
     let (parts, body) = request.into_parts();
     let (method, path) = (parts.method.as_str(), parts.uri.path());
     if (method, path) == ("GET", "/v1/openapi.json") {
-        return Ok(Reply::Json(openapi()));
+        return crate::route::json(openapi()).map_err(without_allow);
     }
     let (route_index, path_params) = path::find(&api.routes, method, path)?;
     let content_type = parts
@@ -118,7 +115,7 @@ async fn dispatch(
     let dispatch = ApiRequest {
         path_params,
         query: parts.uri.query().unwrap_or_default().to_owned(),
-        body: body::read(body, MAX_BODY).await.map_err(without_allow)?,
+        body: body::read(body, api.routes[route_index].max_body).await.map_err(without_allow)?,
         host: parts.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default().to_owned(),
         is_json: content_type.to_ascii_lowercase().starts_with("application/json"),
         source: parts.headers.get(actions::SOURCE_HEADER).and_then(|it| actions::source_line(it.as_bytes())),

@@ -1,6 +1,7 @@
 //! The API's error response, with a machine-readable name and a human-readable message.
 
 use hyper::StatusCode;
+use klamm_types::{Error, ErrorCode, ErrorKind};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
@@ -68,5 +69,20 @@ impl ApiError {
     /// state.
     pub(crate) fn conflict(error: &str, message: impl Into<String>) -> Self {
         Self::new(StatusCode::CONFLICT, error, message)
+    }
+}
+
+impl From<Error> for ApiError {
+    fn from(error: Error) -> Self {
+        let code = std::error::Error::source(&error).and_then(|source| source.downcast_ref::<ErrorCode>());
+        match (&error, error.kind()) {
+            (Error::Timeout { state, .. }, _) => Self::conflict("TIMEOUT", state),
+            (_, ErrorKind::InvalidInput) => Self::invalid(error.to_string()),
+            (_, ErrorKind::NotFound) => Self::not_found("UNKNOWN_TOPIC_OR_PARTITION", error.to_string()),
+            (_, ErrorKind::Stopped) => {
+                Self::new(StatusCode::SERVICE_UNAVAILABLE, "CLUSTER_DEAD", error.to_string())
+            }
+            _ => Self::conflict(code.map_or("IMPOSSIBLE", |code| code.name()), error.to_string()),
+        }
     }
 }

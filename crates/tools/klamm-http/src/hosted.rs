@@ -21,6 +21,7 @@ use crate::instance::Instance;
 use crate::request::ApiRequest;
 use crate::route::{Reply, Route};
 use crate::routes::{Proxied, SessionResult};
+use crate::turns::Turns;
 
 /// How long shutdown waits for a reset that is in progress.
 const RESET_WAIT: Duration = Duration::from_secs(1);
@@ -67,6 +68,7 @@ pub(crate) struct HostedCluster {
     /// Held while the cluster is being replaced.
     reset_lock: Mutex<()>,
     recording: Mutex<Option<Recording>>,
+    pub(crate) turns: Turns,
 }
 
 /// A recording of the cluster's run. Its file is unlinked, so that nothing is left behind even if
@@ -89,6 +91,7 @@ impl HostedCluster {
             instance: RwLock::new(Instance::new(server)),
             reset_lock: Mutex::default(),
             recording: Mutex::default(),
+            turns: Turns::default(),
         }
     }
 
@@ -155,7 +158,7 @@ impl HostedCluster {
         run: impl FnOnce(&mut Session<AttachedBackend>) -> T,
     ) -> Result<T, ApiError> {
         let instance = self.running_instance()?;
-        let result = instance.step_queue.run(&request.cancelled, || request.is_disconnected(), run);
+        let result = instance.session().queue.run(&request.cancelled, || request.is_disconnected(), run);
         match (result, instance.server.stop_reason()) {
             (Some(result), None) => Ok(result),
             (_, Some(reason)) => Err(cluster_dead_error(&reason)),
@@ -169,7 +172,7 @@ impl HostedCluster {
     pub(crate) fn unfired_faults_message(&self) -> Option<String> {
         let (instance, start) = (self.instance(), Instant::now());
         let has_timed_out = || start.elapsed() > STEPS_WAIT;
-        match instance.step_queue.run(&Arc::default(), has_timed_out, |session| session.unfired()) {
+        match instance.session().queue.run(&Arc::default(), has_timed_out, |session| session.unfired()) {
             Some(unfired) => SessionResult::with_replayed_faults(unfired, &instance.server).message,
             // The call that found the cluster stopped has reported that.
             None if instance.server.stop_reason().is_some() => None,
@@ -180,12 +183,12 @@ impl HostedCluster {
     /// Starts the next test's findings and report here.
     pub(crate) fn start_session(&self) {
         let instance = self.instance.read().clone();
-        instance.session_start.store(instance.server.end_test().0, Ordering::Relaxed);
+        instance.session().start.store(instance.server.mark_test_boundary().0, Ordering::Relaxed);
     }
 
     /// Returns the last trace event before the current session.
     pub(crate) fn session_start(&self) -> EventId {
-        EventId(self.instance.read().session_start.load(Ordering::Relaxed))
+        EventId(self.instance().session().start.load(Ordering::Relaxed))
     }
 
     /// Replaces the cluster with a new one that has the same settings and addresses. All topics,
@@ -227,7 +230,11 @@ impl HostedCluster {
             let message = format!("the cluster failed to restart: {error}; retry with POST /v1/reset");
             ApiError::conflict("IMPOSSIBLE", message)
         })?;
-        *self.instance.write() = Instance::new(Arc::new(server));
+        let instance = Instance::new(Arc::new(server));
+        for (test, _) in previous.tests.lock().iter() {
+            instance.begin_test(*test);
+        }
+        *self.instance.write() = instance;
         Ok(())
     }
 

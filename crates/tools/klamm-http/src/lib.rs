@@ -28,6 +28,7 @@ mod routes;
 mod schemas;
 mod search;
 mod server;
+mod turns;
 mod wait;
 mod web_ui;
 

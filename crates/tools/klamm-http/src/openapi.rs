@@ -10,7 +10,7 @@ use crate::route::{ResponseFormat, Route};
 use crate::routes::routes;
 
 /// The name, type and description of each path parameter.
-const PATH_PARAMS: [(&str, &str, &str); 8] = [
+const PATH_PARAMS: [(&str, &str, &str); 9] = [
     ("node", "integer", "The node id, as listed by `GET /v1/nodes`."),
     ("topic", "string", "The topic name."),
     ("partition", "integer", "The partition index, starting at 0."),
@@ -23,6 +23,7 @@ const PATH_PARAMS: [(&str, &str, &str); 8] = [
         "The metric name as in Kafka's MBeans, optionally with tags, such as \
          `MessagesInPerSec,topic=orders`.",
     ),
+    ("test", "integer", "The test id that was returned when the test began."),
     ("fault", "integer", "The fault id that was returned when the fault was injected."),
 ];
 

@@ -9,20 +9,22 @@ use klamm_server::TraceStream;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
 use crate::request::ApiRequest;
 
+/// The maximum size of a request body: the largest scenario as a JSON string, plus some overhead.
+const MAX_BODY: usize = 4 << 20;
+
 /// The result of a handler.
 pub(crate) enum Reply {
-    Json(Value),
+    /// Serialized JSON.
+    Json(Vec<u8>),
+    /// The pieces of a JSON document, which are serialized as the client reads them.
+    JsonStream(Box<dyn Iterator<Item = Vec<u8>> + Send>),
     /// Newline-delimited JSON: the initial lines, followed by live lines as events occur.
-    Lines {
-        initial: String,
-        live: Option<LiveLines>,
-    },
+    Lines { initial: String, live: Option<LiveLines> },
     /// Text with its content type.
     Text(&'static str, String),
     /// The first bytes of a file, up to the given length.
@@ -58,6 +60,8 @@ pub(crate) struct Route {
     pub(crate) body: Option<SchemaFn>,
     /// The field that a plain-text body is assigned to.
     pub(crate) text_field: Option<&'static str>,
+    /// The maximum size of the request body, in bytes.
+    pub(crate) max_body: usize,
     pub(crate) format: ResponseFormat,
     pub(crate) run: Handler,
 }
@@ -96,6 +100,7 @@ pub(crate) fn get<A: Serialize + JsonSchema>(
         query: None,
         body: None,
         text_field: None,
+        max_body: MAX_BODY,
         format: ResponseFormat::Json(|generator| generator.subschema_for::<A>()),
         run: Box::new(run),
     }
@@ -136,6 +141,7 @@ pub(crate) fn body<B: DeserializeOwned + JsonSchema>(
         query: None,
         body: Some(|generator| generator.subschema_for::<B>()),
         text_field,
+        max_body: MAX_BODY,
         format,
         run: Box::new(run),
     }
@@ -161,6 +167,7 @@ pub(crate) fn query<Q: DeserializeOwned + JsonSchema>(
         query: Some(|generator| generator.subschema_for::<Q>()),
         body: None,
         text_field: None,
+        max_body: MAX_BODY,
         format,
         run: Box::new(run),
     }
@@ -173,5 +180,7 @@ pub(crate) struct NoFields {}
 
 /// Serializes a value as a JSON reply.
 pub(crate) fn json(value: impl Serialize) -> Result<Reply, ApiError> {
-    serde_json::to_value(value).map(Reply::Json).map_err(|error| ApiError::invalid(error.to_string()))
+    let mut json = serde_json::to_vec(&value).map_err(|error| ApiError::invalid(error.to_string()))?;
+    json.push(b'\n');
+    Ok(Reply::Json(json))
 }

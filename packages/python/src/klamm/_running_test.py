@@ -43,10 +43,19 @@ class RunningTest:
             resumed = scope.id if scope else None
             self._scopes[cluster] = cluster._scopes.begin(self._name, None, resumed)
 
-    def end_on(self, cluster: Cluster) -> None:
-        """Ends the test on a shared cluster, if it has begun there."""
-        if scope := self._scopes.pop(cluster, None):
-            cluster._scopes.end(scope)
+    def restore(self, cluster: Cluster) -> None:
+        """Undoes the test's faults on a shared cluster, if it has begun there."""
+        if cluster in self._scopes:
+            cluster._api.post("restore")
+
+    def end(self) -> None:
+        """Ends the test on every shared cluster on which it has begun."""
+        with contextlib.ExitStack() as ends:
+            # The restore has reported a cluster that has died.
+            ends.enter_context(contextlib.suppress(ClusterDeadError))
+            for cluster, scope in self._scopes.items():
+                ends.callback(cluster._scopes.end, scope)
+            self._scopes = {}
 
     def forget(self, cluster: Cluster) -> None:
         """Drops the scope on a cluster that has stopped."""

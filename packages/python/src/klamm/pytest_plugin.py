@@ -94,7 +94,9 @@ def klamm_session(
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object]:
+def pytest_fixture_setup(
+    fixturedef: pytest.FixtureDef[object], request: pytest.FixtureRequest
+) -> Generator[None, object]:
     """Runs a function-scoped fixture inside the test, and any other outside it.
 
     Also records which fixture started a cluster, to find the tests that use it.
@@ -104,7 +106,7 @@ def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[Non
         yield
     elif fixturedef.scope == "function":
         # pytest has set up the fixtures of wider scopes, except for those of `getfixturevalue`.
-        _activate(test)
+        _activate(test, request.node)
         yield
     else:
         with test.suspended():
@@ -120,14 +122,18 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
     """Tracks the test, and begins it after the setup if it has no function-scoped fixture."""
     test = RunningTest.current = RunningTest(item.nodeid)
     yield
-    _activate(test)
+    _activate(test, item)
 
 
-def _activate(test: RunningTest) -> None:
+def _activate(test: RunningTest, item: pytest.Item) -> None:
     # A fixture can also be looked up during the teardown, when the test has ended.
-    if not test.has_ended:
-        test.is_active = True
-        _begin_on_shared_clusters(test)
+    if test.has_ended:
+        return
+    if not test.is_active:
+        # Finalizers run in reverse order, so what the test's fixtures write last belongs to it too.
+        item.addfinalizer(test.end)
+    test.is_active = True
+    _begin_on_shared_clusters(test)
 
 
 def _begin_on_shared_clusters(test: RunningTest) -> None:
@@ -153,7 +159,7 @@ def _has_fault_of_current_test(cluster: Cluster) -> bool:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_teardown(item: pytest.Item) -> None:
-    """Ends the test on the shared clusters first, so that its fixtures can close their clients."""
+    """Restores the shared clusters first, so that the test's fixtures can close their clients."""
     test = RunningTest.current
     if test is None:
         return
@@ -162,7 +168,7 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
     for cluster in _shared_clusters():
         try:
             # A test that failed has not been checked for unfired faults, and need not be.
-            test.end_on(cluster)
+            test.restore(cluster)
         except KlammError as error:
             # Raising it here would skip the teardown of the fixtures. A skipped test has none, and
             # pytest rejects a finalizer for it.

@@ -14,7 +14,7 @@ pub use self::acknowledged::AcknowledgedRecords;
 pub use self::blocker::Blocker;
 pub use self::caught_up::check_caught_up;
 pub use self::progress::{Ambiguity, GroupProgress, LogEnds, PartitionProgress, RecordsLeft, group_progress};
-pub use self::records::check_records;
+pub use self::records::{Visit, check_records, visit_partitions};
 pub use self::visible_log::{LeaderLog, RecordCounter, partitions_of};
 use crate::Cluster;
 use klamm_broker::{GroupDetails, GroupLookup};

@@ -79,11 +79,4 @@ impl RecordCounter {
         self.0.insert(log.partition.clone(), count);
         Ok(records)
     }
-
-    /// Replaces a partition's last count with the result of reading its records.
-    pub(super) fn correct(&mut self, partition: &TopicPartition, records: usize) {
-        if let Some(count) = self.0.get_mut(partition) {
-            count.records = records;
-        }
-    }
 }

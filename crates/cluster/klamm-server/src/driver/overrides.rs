@@ -7,12 +7,13 @@ use klamm_world::fault::{CutMode, Link, NetworkFault};
 use klamm_world::{Command, Fault};
 
 use super::State;
+use crate::scopes::Disturbances;
 
 /// The links and wall clocks that may differ from the startup settings.
 #[derive(Default)]
-pub(super) struct Overrides {
-    links: SortedSet<(NodeId, NodeId)>,
-    wall_clocks: SortedSet<NodeId>,
+pub(crate) struct Overrides {
+    pub(crate) links: SortedSet<(NodeId, NodeId)>,
+    pub(crate) wall_clocks: SortedSet<NodeId>,
     /// Whether a node may be waiting for a response that a fault has dropped.
     may_have_lost_messages: bool,
 }
@@ -44,25 +45,39 @@ fn can_stall_replication(fault: &Fault) -> bool {
 }
 
 impl State {
-    /// Heals all faults, and returns the links and wall clocks to their startup settings.
+    /// Heals all faults, and returns the links and wall clocks to their startup settings, except
+    /// for the `kept` ones.
     ///
     /// A follower whose Fetch request was lost stays in the ISR, but replicates nothing until the
     /// request times out. If that may have happened, this resets the connections between the nodes
     /// and returns `true`.
-    pub(crate) fn heal_everything(&mut self) -> bool {
-        self.command(Command::HealAll);
-        if !self.world.faults().is_empty() {
+    pub(crate) fn heal_except(&mut self, kept: &Disturbances) -> bool {
+        let armed = Vec::from_iter(self.world.fault_registry().armed().map(|(id, _)| id));
+        let (older, own): (Vec<_>, Vec<_>) =
+            armed.into_iter().partition(|id| kept.next_fault.is_some_and(|next| *id < next));
+        if older.is_empty() {
+            self.command(Command::HealAll);
+        } else {
+            for id in own {
+                self.command(Command::Heal(id));
+            }
+        }
+        if older.is_empty() && !self.world.faults().is_empty() {
             self.input(klamm_world::Input::ReleaseClients);
         }
         let Overrides { links, wall_clocks, may_have_lost_messages } = std::mem::take(&mut self.overrides);
         let link = self.world.settings().link;
-        for &(from, to) in links.iter() {
+        for &(from, to) in links.iter().filter(|link| !kept.links.contains(link)) {
             self.command(Command::SetLink { from, to, link });
         }
-        for &node in wall_clocks.iter() {
+        for &node in wall_clocks.iter().filter(|node| !kept.wall_clocks.contains(node)) {
             self.command(Command::SetWallSkew { node, millis: 0 });
         }
-        self.overrides = Overrides::default();
+        self.overrides = Overrides {
+            links: kept.links.iter().copied().collect(),
+            wall_clocks: kept.wall_clocks.iter().copied().collect(),
+            may_have_lost_messages: may_have_lost_messages && !older.is_empty(),
+        };
         if may_have_lost_messages {
             self.reset_node_connections();
         }

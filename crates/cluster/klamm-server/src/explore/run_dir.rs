@@ -43,6 +43,8 @@ impl RunDir {
                 path.display()
             ))
         })?;
+        // A test can assert on its findings, although an explored run writes no report.
+        settings.keep_recording = true;
         dir.on_entry = settings.on_journal_entry;
         if !path.join(run_dir::AS_CONFIGURED).exists() {
             dir.enlargement = Enlargement::apply(settings);

@@ -29,6 +29,7 @@ impl State {
             Sighting { at_ms: super::real_time_ms(), ..Sighting::new(point, explorer.requests) };
         let mut dirs = explorer.plans.values().filter_map(|progress| progress.dir.as_ref());
         sighting.traits.from_service = from_service || dirs.any(|dir| dir.has_service_on_main_listener);
+        sighting.traits.follows_read = explorer.clients.has_reader(self, "");
         let targets = [Target { sighting, group: Default::default() }];
         for progress in explorer.plans.values_mut() {
             progress.tracker.mention(&request.user, &[]);

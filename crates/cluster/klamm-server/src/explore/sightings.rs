@@ -43,6 +43,8 @@ pub(super) struct Clients {
     fetched: SortedSet<(ConnectionId, String)>,
     /// The topics that are known to have records.
     written: SortedSet<String>,
+    /// The first fetch offset in each partition of the other topics.
+    awaited: SortedMap<(String, i32), i64>,
     /// For each group that has committed, whether it then read more than another group.
     reads_more: SortedMap<String, bool>,
 }
@@ -131,13 +133,13 @@ impl Clients {
         match sighting.point.api {
             Api::Fetch => {
                 self.fetched.insert((connection, topic.clone()));
-                // No client has written the records of `--records`.
-                self.written.extend(sighting.traits.has_records.then(|| topic.clone()));
+                if !self.written.contains(topic) {
+                    let Point { partition, position, .. } = sighting.point;
+                    self.awaited.entry((topic.clone(), partition)).or_insert(position);
+                }
             }
             Api::Produce => {
-                self.fetched.retain(|(reader, _)| state.is_connected(*reader));
-                sighting.traits.follows_read =
-                    self.fetched.iter().any(|(_, read)| read != topic && self.written.contains(read));
+                sighting.traits.follows_read = self.has_reader(state, topic);
                 self.written.insert(topic.clone());
             }
             Api::OffsetCommit => {
@@ -147,6 +149,20 @@ impl Clients {
             }
             _ => {}
         }
+    }
+
+    /// Returns whether a client is reading a topic that has records, other than `except`.
+    pub(super) fn has_reader(&mut self, state: &State, except: &str) -> bool {
+        // The records of `--records` and of the control API arrive without a client's request.
+        for ((topic, partition), offset) in &self.awaited {
+            let end = state.world.partition(topic, *partition).and_then(|status| status.high_watermark());
+            if end.is_some_and(|end| end > *offset) {
+                self.written.insert(topic.clone());
+            }
+        }
+        self.awaited.retain(|(topic, _), _| !self.written.contains(topic));
+        self.fetched.retain(|(reader, _)| state.is_connected(*reader));
+        self.fetched.iter().any(|(_, read)| read != except && self.written.contains(read))
     }
 }
 

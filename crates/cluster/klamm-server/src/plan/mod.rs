@@ -19,7 +19,8 @@ mod traffic;
 
 pub use action::{Action, ActionSet, RANKING};
 pub use journal::{Entry, Journal, Sighting, Traits};
-pub use names::{Name, matches_glob};
+pub use klamm_types::matches_glob;
+pub use names::Name;
 pub use point::{ANY_PARTITION, Api, Point, ScenarioId, describe_service, is_process_name};
 pub use token::{ParseError, Plan, Step};
 pub use tracker::Tracker;

@@ -61,6 +61,11 @@ impl Api {
         matches!(self, Self::JoinGroup | Self::OffsetCommit | Self::TxnOffsetCommit)
     }
 
+    /// Returns whether this is a request to the Schema Registry.
+    pub const fn is_for_registry(self) -> bool {
+        matches!(self, Self::RegisterSchema | Self::LookUpSchema | Self::FetchSchema)
+    }
+
     const fn has_partition(self) -> bool {
         matches!(self, Self::Produce | Self::Fetch | Self::OffsetCommit | Self::TxnOffsetCommit)
     }
@@ -214,7 +219,7 @@ impl Point {
     }
 
     /// Returns a noun phrase for the request.
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         let Self { api, partition, position, .. } = self;
         let [client, group, topic] = self.names().map(|name| name.text.as_str());
         let number = if *position == 1 { "the request".to_owned() } else { format!("request {position}") };

@@ -59,18 +59,18 @@ impl Server {
         })
     }
 
-    /// Records the end of a test, and returns that trace event. The latest event before it would
-    /// not separate two tests, because most requests cause none.
-    pub fn end_test(&self) -> klamm_common::EventId {
+    /// Records the boundary between two tests, and returns that trace event. The latest event
+    /// before it would not separate them, because most requests cause none.
+    pub fn mark_test_boundary(&self) -> klamm_common::EventId {
         self.core.driver.with("end of a test", |state| {
             state.input(klamm_world::Input::TestEnded);
             klamm_common::EventId(state.world.trace().recorded())
         })
     }
 
-    /// Ends a test, and moves [`Server::findings_start`] there.
+    /// Marks a boundary between tests, and moves [`Server::findings_start`] there.
     pub fn clear_findings(&self) {
-        let end = self.end_test();
+        let end = self.mark_test_boundary();
         self.core.driver.inspect("findings", |state| state.findings_start = end);
     }
 

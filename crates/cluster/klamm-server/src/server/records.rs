@@ -26,7 +26,7 @@ use crate::runtime::enter;
 /// The Produce version to use, which every emulated release supports.
 const PRODUCE_VERSION: i16 = 9;
 const REQUEST_TIMEOUT_MS: i32 = 30_000;
-const RETRY_BACKOFF: Duration = Duration::from_millis(50);
+pub(super) const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
 /// An encoded record batch, and its destination.
 #[derive(Debug, Clone)]
@@ -101,10 +101,13 @@ impl Server {
     /// Returns an error if the leader rejects the batch, or has not accepted it within `deadline`.
     pub async fn append(&self, batch: &RecordBatch, deadline: Duration) -> Result<i64, Error> {
         let change = Change::new(format!("{}: cannot write to {}", batch.source, batch.partition), deadline);
+        let mut obstacle = "its leader has not responded".to_owned();
         let attempts = async {
             loop {
                 let response = self.produce(batch).await;
                 let error = response.as_ref().and_then(|response| ErrorCode::from_code(response.error_code));
+                obstacle =
+                    error.map_or_else(|| "it has no leader that responds".to_owned(), |it| it.to_string());
                 match (response, error) {
                     (Some(response), Some(ErrorCode::None)) => return Ok(response.base_offset),
                     (Some(response), Some(error)) if !error.is_retriable() => {
@@ -118,7 +121,7 @@ impl Server {
             }
         };
         let result = enter(async { timeout(deadline, attempts).await }).await;
-        result.unwrap_or_else(|_| Err(change.timeout(ErrorCode::RequestTimedOut)))
+        result.unwrap_or_else(|_| Err(change.timeout(obstacle)))
     }
 
     /// Sends one Produce request, and returns its result, or `None` if no leader responds.
@@ -151,7 +154,9 @@ impl Server {
 
 /// Returns an error's name, with the broker's reason for the first invalid record.
 fn describe_rejection(error: ErrorCode, response: &PartitionProduceResponse) -> String {
-    match response.record_errors.first().and_then(|record| record.batch_index_error_message.as_ref()) {
+    let of_record =
+        response.record_errors.first().and_then(|record| record.batch_index_error_message.as_ref());
+    match of_record.or(response.error_message.as_ref()) {
         Some(reason) => format!("{error}: {reason}"),
         None => error.to_string(),
     }

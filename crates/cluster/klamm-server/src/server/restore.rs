@@ -15,6 +15,7 @@ use super::{Core, NodeError, Server};
 use crate::driver::State;
 use crate::net::local_request::send_request;
 use crate::runtime::enter;
+use crate::scopes::Disturbances;
 use crate::topics::live_broker;
 
 /// The real time for which the cluster may recover by itself before its clock is advanced.
@@ -45,7 +46,8 @@ impl Server {
     /// every replica is in its ISR and every partition has its preferred leader.
     ///
     /// Topics, groups and connections remain. If the cluster has to recover, its clock is advanced
-    /// by up to a minute, and typically by a few seconds.
+    /// by up to a minute, and typically by a few seconds. Within a [test](Server::begin_test), the
+    /// faults, the stopped nodes and the clock settings from before that test remain.
     ///
     /// # Errors
     ///
@@ -53,29 +55,33 @@ impl Server {
     /// `deadline` of real time.
     pub async fn restore(&self, deadline: Duration) -> Result<(), RestoreError> {
         self.end_fault_replay();
-        enter(self.core.restore(deadline)).await
+        let outer = self.core.driver.read(|state| state.scopes.innermost().map(|test| test.outer.clone()));
+        enter(self.core.restore(deadline, &outer.unwrap_or_default())).await
     }
 
     /// Heals all faults and links. Unlike [`Server::restore`], this does not start the stopped
     /// nodes or move the clock.
     pub fn heal_everything(&self) {
-        self.core.driver.with("heal", State::heal_everything);
+        self.core.driver.with("heal", |state| state.heal_except(&Disturbances::default()));
     }
 }
 
 impl Core {
-    async fn restore(&self, deadline: Duration) -> Result<(), RestoreError> {
-        if self.driver.with("restore", State::heal_everything) {
+    /// Undoes everything but the `kept` disturbances.
+    async fn restore(&self, deadline: Duration, kept: &Disturbances) -> Result<(), RestoreError> {
+        if self.driver.with("restore", |state| state.heal_except(kept)) {
             self.driver.advance(FETCH_BACKOFF, || true);
         }
         self.driver.set_clock(|clock| {
-            clock.set_scale(1.0);
-            clock.resume();
+            clock.set_scale(kept.clock_scale.unwrap_or(1.0));
+            if !kept.is_clock_paused {
+                clock.resume();
+            }
         });
         let recovered = async {
             tokio::select! {
                 biased;
-                result = self.recover() => result,
+                result = self.recover(kept) => result,
                 () = self.skip_backoffs() => Ok(()),
             }
         };
@@ -88,9 +94,16 @@ impl Core {
         }
     }
 
-    async fn recover(&self) -> Result<(), NodeError> {
-        for node in self.nodes(NodeRole::Controller).iter().filter(|node| !node.up) {
+    async fn recover(&self, kept: &Disturbances) -> Result<(), NodeError> {
+        let must_start = |node: &NodeStatus| !node.up && !kept.stopped_nodes.contains(&node.node);
+        for node in self.nodes(NodeRole::Controller).into_iter().filter(must_start) {
             self.start_node(node.node).await?;
+        }
+        if kept.prevents_recovery {
+            for node in self.nodes(NodeRole::Broker).into_iter().filter(must_start) {
+                self.start_node(node.node).await?;
+            }
+            return Ok(());
         }
         self.until(|world| world.active_controller().is_some()).await?;
         for broker in self.nodes(NodeRole::Broker) {

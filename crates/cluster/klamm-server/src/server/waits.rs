@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use klamm_sorted::DynSort as _;
 use klamm_world::{LogRecord, World};
 use tokio::sync::watch;
 
 use super::Server;
 use crate::runtime::block_on;
-use crate::wait::{self, DescribeWait, WaitError};
+use crate::wait::{self, Cursor, DescribeWait, Page, RecordWait, WaitError};
 
 /// A subscription to the changes of a cluster.
 #[derive(Debug)]
@@ -26,20 +27,40 @@ impl Server {
         Changes(self.core.driver.changes())
     }
 
-    /// Waits until a topic has at least `count` records that a `read_committed` consumer would
-    /// read. Returns all of them, sorted by partition and offset.
+    /// Waits until enough of the records that a `read_committed` consumer would read meet a
+    /// condition. Returns all of those, sorted by partition and offset.
     ///
     /// # Errors
     ///
-    /// Returns an error after `timeout`, or if the cluster stops.
+    /// Returns an error after the timeout, or if the cluster stops.
     pub async fn wait_for_records(
         &self,
-        topic: &str,
-        count: usize,
-        timeout: Duration,
-        describe: DescribeWait,
+        wait: RecordWait<'_>,
+        mut condition: impl FnMut(&LogRecord) -> bool,
     ) -> Result<Vec<LogRecord>, WaitError> {
-        wait::for_records(&self.core.driver, topic, count, timeout, describe).await
+        let (mut matches, mut cursor) = (Vec::new(), Cursor::start());
+        loop {
+            let page = self.poll_records(wait, matches.len(), &mut cursor).await?;
+            matches.extend(page.records.into_iter().filter(&mut condition));
+            if page.is_complete && matches.len() >= wait.count {
+                matches.dyn_sort_by_key(|record| (record.partition, record.offset));
+                return Ok(matches);
+            }
+        }
+    }
+
+    /// Waits for the next page of a wait that has `matched` this many records so far.
+    ///
+    /// # Errors
+    ///
+    /// See [`Server::wait_for_records`].
+    pub async fn poll_records(
+        &self,
+        wait: RecordWait<'_>,
+        matched: usize,
+        cursor: &mut Cursor,
+    ) -> Result<Page, WaitError> {
+        wait::poll_records((self, &self.core.driver), wait, matched, cursor).await
     }
 
     /// Waits until a group will receive the next record of every partition of a topic: the group is

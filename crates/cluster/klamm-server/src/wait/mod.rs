@@ -5,18 +5,20 @@
 
 mod caught_up;
 mod consuming;
+mod records;
 mod summary;
 
 use std::time::{Duration, Instant};
 
 use klamm_common::TopicPartition;
-use klamm_common::trace::phrases;
-use klamm_history::wait::{AcknowledgedRecords, Blocker, NotYet, RecordCounter, check_records};
+use klamm_history::wait::{AcknowledgedRecords, Blocker, NotYet};
 use klamm_wire::StrBytes;
-use klamm_world::{LogRecord, World};
+use klamm_world::World;
 use tokio::time::{sleep, timeout};
 
 pub(crate) use self::caught_up::until_caught_up;
+pub(crate) use self::records::poll_records;
+pub use self::records::{Cursor, Page, RecordWait};
 pub use self::summary::summarize_state;
 use crate::driver::{Driver, State};
 use crate::runtime::enter;
@@ -43,22 +45,6 @@ pub enum WaitError {
     /// The cluster has stopped, for this reason.
     #[error("the cluster is no longer running: {0}")]
     Stopped(String),
-}
-
-pub(crate) async fn for_records(
-    driver: &Driver,
-    topic: &str,
-    count: usize,
-    limit: Duration,
-    describe: DescribeWait,
-) -> Result<Vec<LogRecord>, WaitError> {
-    let expected = format!("topic {topic} to have {}", phrases::count(count, "committed record"));
-    let (mut acknowledged, mut counter) = (AcknowledgedRecords::default(), RecordCounter::default());
-    let expected = Expected { text: expected, group: None, describe };
-    run(driver, &expected, (Instant::now(), limit), |state| {
-        check_records(&state.world, topic, count, &mut acknowledged, &mut counter)
-    })
-    .await
 }
 
 /// Calls `read` once the high watermarks have passed the records that were acknowledged before.

@@ -3,12 +3,37 @@
 use std::fmt;
 
 use klamm_common::{ConnectionId, NodeId};
-use klamm_wire::request_groups::{GROUP_APIS, names_group};
-use klamm_wire::request_transactions::{TRANSACTION_APIS, names_transactional_id};
+use klamm_types::matches_glob;
+use klamm_wire::request_groups::{GROUP_APIS, any_group_matches};
+use klamm_wire::request_transactions::{TRANSACTION_APIS, any_transactional_id_matches};
 use klamm_wire::resource_error::Scope;
 use klamm_wire::{ApiKey, Request, StrBytes, Uuid};
 
 use super::{RequestMatch, RequestOrigin, SchemaRegistryMatch};
+
+/// The meaning of `*` in a filter's `client.id`, group or transactional id.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum IdSyntax {
+    /// It matches any characters.
+    #[default]
+    Wildcards,
+    /// It matches itself, as in the recordings of 0.6.0.
+    Literal,
+}
+
+impl IdSyntax {
+    pub(crate) fn matches(self, filter: &str, id: &str) -> bool {
+        match self {
+            Self::Wildcards => matches_glob(filter, id),
+            Self::Literal => filter == id,
+        }
+    }
+
+    /// Returns `true` if there is no filter, or the request has a `client.id` that it matches.
+    pub(crate) fn allows(self, filter: Option<&StrBytes>, client_id: Option<&StrBytes>) -> bool {
+        filter.is_none_or(|filter| client_id.is_some_and(|id| self.matches(filter, id)))
+    }
+}
 
 /// The attributes of a request that are known before its body is decoded.
 #[derive(Debug, Clone, Copy)]
@@ -27,7 +52,7 @@ pub struct MatchedRequest<'a> {
 
 impl MatchedRequest<'_> {
     /// Returns `true` if the request matches the filters that do not depend on its body.
-    pub fn fits(&self, on: &RequestMatch) -> bool {
+    pub(crate) fn fits(&self, on: &RequestMatch, syntax: IdSyntax) -> bool {
         let origin_matches = match on.from {
             None | Some(RequestOrigin::Any) => true,
             Some(RequestOrigin::Clients) => self.from.is_none(),
@@ -37,7 +62,7 @@ impl MatchedRequest<'_> {
         origin_matches
             && on.api.is_none_or(|api| self.api == Some(api))
             && on.to.is_none_or(|to| to == self.to)
-            && on.client_id.as_ref().is_none_or(|id| self.client_id == Some(id))
+            && syntax.allows(on.client_id.as_ref(), self.client_id)
             && on.connection.is_none_or(|connection| self.connection == Some(connection))
     }
 }
@@ -50,9 +75,12 @@ pub(crate) fn topic_scope(on: &RequestMatch, id_of: &dyn Fn(&StrBytes) -> Option
 }
 
 /// Returns `true` if a request names the filter's group and transactional id, where they are set.
-pub(crate) fn names_keys(request: &Request, on: &RequestMatch) -> bool {
-    on.group.as_ref().is_none_or(|id| names_group(request, id))
-        && on.transactional_id.as_ref().is_none_or(|id| names_transactional_id(request, id))
+pub(crate) fn names_keys(request: &Request, on: &RequestMatch, syntax: IdSyntax) -> bool {
+    // A field that the request's version does not have is an empty id.
+    let is_named = |filter: &StrBytes, id: &StrBytes| !id.is_empty() && syntax.matches(filter, id);
+    let names_group = |group| any_group_matches(request, &mut |id| is_named(group, id));
+    let names_transaction = |own| any_transactional_id_matches(request, &mut |id| is_named(own, id));
+    on.group.as_ref().is_none_or(names_group) && on.transactional_id.as_ref().is_none_or(names_transaction)
 }
 
 /// Checks that a request of the filter's API can name its group and its transactional id.

@@ -21,6 +21,7 @@ pub use armed::{Aim, Capacity, ExtraFilter, LinkExt, NetworkRules, Passage, Peer
 pub use error::FaultError;
 pub use hit::{Hit, Path, Sender};
 pub use klamm_types::fault::*;
+pub use klamm_types::matches_glob;
 pub use matching::{MatchedRequest, SchemaRegistryRequest};
 
 pub use crate::network::OUTSIDE;

@@ -12,6 +12,8 @@ pub enum FormerRelease {
     V0_3,
     /// 0.4.0 and earlier.
     V0_4,
+    /// 0.6.0 and earlier.
+    V0_6,
 }
 
 impl FormerRelease {
@@ -21,6 +23,7 @@ impl FormerRelease {
         match self {
             Self::V0_3 => was_corrected_after_0_3(fault),
             Self::V0_4 => was_corrected_after_0_4(fault),
+            Self::V0_6 => fault.awaited_ids().has_wildcard(),
         }
     }
 }

@@ -28,7 +28,8 @@ const INJECT: u64 = 8;
 const INJECT_ANY: u64 = 14;
 /// The command tags of the faults that were corrected after a release, oldest first. Under a lower
 /// tag, such a fault is a [`Input::InjectUncorrected`].
-const INJECT_CORRECTED: [(FormerRelease, u64); 2] = [(FormerRelease::V0_3, 15), (FormerRelease::V0_4, 16)];
+const INJECT_CORRECTED: [(FormerRelease, u64); 3] =
+    [(FormerRelease::V0_3, 15), (FormerRelease::V0_4, 16), (FormerRelease::V0_6, 17)];
 /// The input tag of [`Input::SchemaRegistry`].
 const SCHEMA_REGISTRY: u64 = 10;
 /// The input tag of [`Input::HandshakeFailed`].

@@ -26,11 +26,11 @@ impl RequestKey {
     fn new(broker: NodeId, sent: &ClientRequest) -> Self {
         let (mut groups, mut transactional_ids) = (Vec::new(), Vec::new());
         any_group_matches(&sent.request, &mut |id| {
-            groups.push(id.as_str().to_owned());
+            groups.extend((!id.is_empty()).then(|| id.as_str().to_owned()));
             false
         });
         any_transactional_id_matches(&sent.request, &mut |id| {
-            transactional_ids.push(id.as_str().to_owned());
+            transactional_ids.extend((!id.is_empty()).then(|| id.as_str().to_owned()));
             false
         });
         let client_id = sent.client_id.as_deref().map(str::to_owned);
@@ -46,9 +46,9 @@ impl RequestKey {
     }
 }
 
-/// Returns `true` if a filter is not set, or is one of the names.
+/// Returns `true` if a filter is not set, or matches one of the names.
 fn allows(filter: Option<&StrBytes>, names: &[String]) -> bool {
-    filter.is_none_or(|wanted| names.iter().any(|name| name == wanted.as_str()))
+    filter.is_none_or(|wanted| names.iter().any(|name| klamm_types::matches_glob(wanted, name)))
 }
 
 /// The number of requests that are about one topic.

@@ -5,7 +5,7 @@ use std::fmt;
 use klamm_common::{EventId, NodeId};
 
 use super::Resources;
-use crate::fault::matching::{names_keys, validate_keys};
+use crate::fault::matching::{IdSyntax, names_keys, validate_keys};
 use crate::fault::{RequestMatch, RequestOrigin};
 use crate::{ClientRequest, World};
 
@@ -58,9 +58,9 @@ impl RequestFilter {
         self.since.is_none_or(|since| world.trace().recorded() >= since.0)
             && on.api.is_none_or(|api| api == sent.api_key)
             && on.to.is_none_or(|to| to == broker)
-            && (on.client_id.is_none() || on.client_id == sent.client_id)
+            && IdSyntax::Wildcards.allows(on.client_id.as_ref(), sent.client_id.as_ref())
             && (!on.names_topics() || resources.matches(on))
-            && names_keys(&sent.request, on)
+            && names_keys(&sent.request, on, IdSyntax::Wildcards)
     }
 }
 

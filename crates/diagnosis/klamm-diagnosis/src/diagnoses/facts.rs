@@ -99,8 +99,16 @@ impl Case<'_> {
                 let reads: Vec<_> = self.reads_of(Reader::Group(group), log).collect();
                 let commit = reads.iter().copied().map(Read::committed_offset).max().unwrap_or(0);
                 for id in logs.surviving(log, 0..i64::MAX) {
+                    let received = reads.iter().filter_map(|read| Some(read.delivered.get(&id)?.last)).max();
+                    let was_settled = match received {
+                        Some(at) => !self.is_in_test(at),
+                        None => logs[id].offset < commit.max(logs[log].start),
+                    };
+                    if was_settled && !self.is_in_test(logs[id].appended) {
+                        continue;
+                    }
                     total += 1;
-                    fetched += usize::from(reads.iter().any(|read| read.delivered.contains_key(&id)));
+                    fetched += usize::from(received.is_some());
                     committed += usize::from(logs[id].offset < commit);
                 }
             }

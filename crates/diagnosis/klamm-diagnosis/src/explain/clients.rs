@@ -88,8 +88,9 @@ impl<'a> Explainer<'a> {
                 None => path.receiver == broker,
             };
             let is_selected = hit.rule.as_ref().is_none_or(|(on, _)| {
-                let differs =
-                    |own: Option<&str>, asked: Option<&str>| own.zip(asked).is_some_and(|(a, b)| a != b);
+                let differs = |own: Option<&str>, asked: Option<&str>| {
+                    own.zip(asked).is_some_and(|(own, asked)| !klamm_types::matches_glob(own, asked))
+                };
                 (requests.partition.is_none() || names(on, requests.partition))
                     && !differs(on.group.as_deref(), requests.group)
                     && !differs(on.transactional_id.as_deref(), requests.transactional_id)

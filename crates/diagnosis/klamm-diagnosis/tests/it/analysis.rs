@@ -89,3 +89,20 @@ fn causal_chain_of_an_election_starts_at_the_crash() {
         );
     }
 }
+
+#[test]
+fn asterisk_in_a_recording_of_0_6_is_no_wildcard() {
+    use klamm_world::fault::{RequestAction, RequestMatch};
+    use klamm_world::{Fault, FaultId, FormerRelease, Input};
+
+    let on = RequestMatch::api(klamm_wire::ApiKey::Produce).client_id("*");
+    let (id, fault) = (FaultId(0), Fault::from(on.then(RequestAction::Delay(Default::default()))));
+    let former =
+        Input::InjectUncorrected { release: FormerRelease::V0_6, id, fault: Box::new(fault.clone()) };
+    for (input, fired) in [(former, 0), (Input::inject(id, fault), 1)] {
+        let mut cluster = Harness::new();
+        cluster.input(1, input);
+        cluster.fill(&["a"]);
+        assert_eq!(cluster.analyze().faults.len(), fired);
+    }
+}

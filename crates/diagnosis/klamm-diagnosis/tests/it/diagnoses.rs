@@ -284,6 +284,17 @@ fn records_and_offsets_of_an_earlier_test_are_reported() {
 }
 
 #[test]
+fn group_facts_omit_the_records_that_an_earlier_test_has_consumed() {
+    let (mut cluster, member, reader) = consumed();
+    let analyze = start_test(&mut cluster);
+    cluster.fill(&["b", "c"]);
+    cluster.fetch(reader, 1);
+    cluster.commit(&member, 2);
+    let explanation = analyze(&mut cluster).explanation();
+    assert!(explanation.contains("fetched 2 of the 2 records in orders, and committed 1"), "{explanation}");
+}
+
+#[test]
 fn consumer_of_an_empty_topic_is_pointed_to_a_silent_producer_or_an_unread_topic() {
     let mut cluster = Harness::new();
     cluster.create_topic("order", &[1]);

@@ -82,6 +82,7 @@ fn log_record(
         },
         is_log_append_time: batch.is_log_append_time(),
         headers: headers.collect(),
+        decoded: None,
     }
 }
 
@@ -108,6 +109,14 @@ impl Broker {
             ControlFlow::Continue(())
         });
         Some(stored)
+    }
+
+    /// Returns the offset at which the records of a leader epoch and the earlier ones end in a
+    /// partition's log.
+    pub fn end_of_epoch(&self, partition: &TopicPartition, epoch: i32) -> Option<i64> {
+        let log = self.log_by_name(&partition.topic, partition.partition)?;
+        let later = log.leader_epochs().entries().iter().find(|entry| entry.epoch > epoch);
+        Some(later.map_or_else(|| log.log_end_offset(), |entry| entry.start_offset))
     }
 
     /// Returns at most `limit` records of a partition from offset `first` onwards, or `None` if

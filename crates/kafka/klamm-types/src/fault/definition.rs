@@ -307,6 +307,24 @@ impl Fault {
         Self::LimitApiVersion { broker, api, version }
     }
 
+    /// Returns the ids that select the requests for which a fault waits.
+    pub fn awaited_ids(&self) -> AwaitedIds<'_> {
+        let client_id = self.trigger().and_then(|on| on.client_id.as_ref());
+        let by_client = AwaitedIds { client_id, group: None, transactional_id: None };
+        match self {
+            Self::Request(RequestFault { on, .. }) => AwaitedIds {
+                client_id: on.client_id.as_ref(),
+                group: on.group.as_ref(),
+                transactional_id: on.transactional_id.as_ref(),
+            },
+            Self::RebalanceMidBatch { group, .. } => AwaitedIds { group: Some(group), ..by_client },
+            Self::TimeOutNextTransaction { transactional_id, .. } => {
+                AwaitedIds { transactional_id: Some(transactional_id), ..by_client }
+            }
+            _ => by_client,
+        }
+    }
+
     /// Makes a fault that waits for a request count only requests with this `client.id`. Returns
     /// other faults unchanged.
     pub fn client_id(mut self, client_id: impl Into<StrBytes>) -> Self {
@@ -459,5 +477,23 @@ impl Trigger {
             nth => write!(f, "{request} {nth}")?,
         }
         self.client_id.as_ref().map_or(Ok(()), |client| write!(f, " of client \"{client}\""))
+    }
+}
+
+/// The ids that a request must have for a fault to fire. In each, `*` matches any characters.
+#[derive(Debug, Clone, Copy)]
+pub struct AwaitedIds<'a> {
+    /// The `client.id`.
+    pub client_id: Option<&'a StrBytes>,
+    /// The group id.
+    pub group: Option<&'a StrBytes>,
+    /// The `transactional.id`.
+    pub transactional_id: Option<&'a StrBytes>,
+}
+
+impl AwaitedIds<'_> {
+    /// Returns `true` if one of the ids has a `*`.
+    pub fn has_wildcard(self) -> bool {
+        [self.client_id, self.group, self.transactional_id].into_iter().flatten().any(|id| id.contains('*'))
     }
 }

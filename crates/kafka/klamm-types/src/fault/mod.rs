@@ -18,7 +18,7 @@ pub use breakpoint::Breakpoint;
 pub use breakpoint_kind::BreakpointKind;
 pub use certificate::WrongCertificate;
 pub use cluster::{ClusterFault, LogWork};
-pub use definition::{Fault, Trigger};
+pub use definition::{AwaitedIds, Fault, Trigger};
 pub use disk::{DiskFault, DiskLocation, DiskOperation, DiskScope, PowerLossPolicy};
 pub use network::{CutMode, Link, MessageFilter, NetworkFault, Peer};
 pub use node::NodeFault;

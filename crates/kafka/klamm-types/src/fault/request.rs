@@ -98,7 +98,7 @@ pub enum RequestOrigin {
 }
 
 /// A filter that selects the requests that a fault applies to. A request must match every field
-/// that is set.
+/// that is set. In a `client.id`, a group or a transactional id, `*` matches any characters.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[must_use]
 pub struct RequestMatch {

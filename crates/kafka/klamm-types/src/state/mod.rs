@@ -10,4 +10,4 @@ pub use group::{GroupStatus, GroupView};
 pub use names::{GroupState, GroupType, QuorumState, RecordState, TransactionState};
 pub use node::{NodeRole, NodeState, NodeStatus};
 pub use partition::{LeaderRecoveryState, PartitionStatus, ReplicaStatus};
-pub use record::{LogRecord, RecordHeader};
+pub use record::{DecodedRecord, LogRecord, RecordHeader};

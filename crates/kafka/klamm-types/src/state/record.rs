@@ -2,6 +2,8 @@
 
 use bytes::Bytes;
 
+use crate::{Error, ErrorKind};
+
 /// A record in a log, with its timestamp and headers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogRecord {
@@ -23,6 +25,17 @@ pub struct LogRecord {
     pub is_log_append_time: bool,
     /// The headers, in order, including duplicates.
     pub headers: Vec<RecordHeader>,
+    /// The key and the value as the Schema Registry has decoded them, if one has a schema id.
+    #[doc(hidden)]
+    pub decoded: Option<Box<DecodedRecord>>,
+}
+
+/// For a key and a value with a schema id, their JSON, or the reason that they cannot be decoded.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DecodedRecord {
+    pub key: Option<Result<String, String>>,
+    pub value: Option<Result<String, String>>,
 }
 
 impl LogRecord {
@@ -34,6 +47,44 @@ impl LogRecord {
     /// Returns the value as a string, or `None` if it is null or not valid UTF-8.
     pub fn value_str(&self) -> Option<&str> {
         str::from_utf8(self.value.as_deref()?).ok()
+    }
+
+    /// Returns the value as JSON if it has a schema id of the cluster's Schema Registry, and
+    /// otherwise its text. A tombstone is `null`. Parse it with a library such as `serde_json`.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the value does not match its schema, or is binary and has no schema id.
+    pub fn decoded_value(&self) -> Result<&str, Error> {
+        self.decode("value", self.value.as_deref(), self.decoded.as_ref().and_then(|own| own.value.as_ref()))
+    }
+
+    /// Like [`Self::decoded_value`], for the key.
+    ///
+    /// # Errors
+    ///
+    /// See [`Self::decoded_value`].
+    pub fn decoded_key(&self) -> Result<&str, Error> {
+        self.decode("key", self.key.as_deref(), self.decoded.as_ref().and_then(|own| own.key.as_ref()))
+    }
+
+    fn decode<'a>(
+        &self,
+        field: &str,
+        bytes: Option<&'a [u8]>,
+        decoded: Option<&'a Result<String, String>>,
+    ) -> Result<&'a str, Error> {
+        let result = match (decoded, bytes) {
+            (Some(decoded), _) => decoded.as_deref().map_err(String::as_str),
+            (None, Some(bytes)) => str::from_utf8(bytes).map_err(|_| "it is binary, and has no schema id"),
+            (None, None) => Ok("null"),
+        };
+        result.map_err(|reason| {
+            let Self { partition, offset, .. } = self;
+            let message =
+                format!("cannot decode the {field} at offset {offset} of partition {partition}: {reason}");
+            Error::new(ErrorKind::InvalidInput, message)
+        })
     }
 
     /// Returns the value of the last header with this key, as Java's `Headers.lastHeader` does, or

@@ -44,7 +44,7 @@ impl Scope {
     }
 
     pub(super) fn includes_key(&self, key: &StrBytes) -> bool {
-        self.coordinator_key.as_ref().is_none_or(|own| own == key)
+        self.coordinator_key.as_ref().is_none_or(|own| klamm_types::matches_glob(own, key))
     }
 
     /// Returns `true` if the scope names no topic or partition, or one that the request names too.

@@ -10,12 +10,15 @@ mod in_process {
 
     mod attribute;
     mod failures;
+    mod records;
     mod requests;
     mod services;
+    mod shared;
     mod subprocess;
     mod suite;
     mod unfired;
     mod waits;
+    mod wildcards;
 }
 
 #[path = "."]
@@ -26,10 +29,13 @@ mod child_process {
 
     mod attribute;
     mod failures;
+    mod records;
     mod requests;
     mod services;
+    mod shared;
     mod subprocess;
     mod suite;
     mod unfired;
     mod waits;
+    mod wildcards;
 }

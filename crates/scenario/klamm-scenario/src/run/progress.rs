@@ -14,8 +14,8 @@ use crate::report::Failure;
 impl<T: Backend> Runner<T> {
     pub(super) fn check_records(&self, topic: &str, at_least: usize) -> Vec<Failure> {
         let failure = self.backend.with_world(|world| {
-            let (mut earlier, mut counter) = (self.earlier_records.borrow_mut(), RecordCounter::default());
-            let reason = wait::check_records(world, topic, at_least, &mut earlier, &mut counter).err()?;
+            let reason =
+                wait::check_records(world, topic, at_least, &mut self.earlier_records.borrow_mut()).err()?;
             let expected = format!("at least {}", count(at_least, "committed record"));
             Some(Failure::new(format!("topic {topic}"), expected, describe(world, reason)))
         });

@@ -96,6 +96,22 @@ macro_rules! blocking_types {
 
             blocking_methods! { Cluster:
                 pub fn produce(topic: &str, record: impl Into<ProducerRecord>) -> RecordMetadata;
+                pub fn produce_all(
+                    topic: &str,
+                    records: impl IntoIterator<Item: Into<ProducerRecord>>
+                ) -> Vec<RecordMetadata>;
+                pub fn clear_topics(topics: &[&str]) -> ();
+                pub fn wait_for_matching_records(
+                    topic: &str,
+                    count: usize,
+                    condition: impl FnMut(&LogRecord) -> bool
+                ) -> Vec<LogRecord>;
+                pub fn wait_for_matching_records_for(
+                    timeout: Duration,
+                    topic: &str,
+                    count: usize,
+                    condition: impl FnMut(&LogRecord) -> bool
+                ) -> Vec<LogRecord>;
                 pub fn wait_for_records(topic: &str, count: usize) -> Vec<LogRecord>;
                 pub fn wait_for_records_for(timeout: Duration, topic: &str, count: usize) -> Vec<LogRecord>;
                 pub fn wait_until_consuming(group: &str, topic: &str) -> ();

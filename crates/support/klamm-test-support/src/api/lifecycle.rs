@@ -57,10 +57,10 @@ macro_rules! lifecycle_methods {
             /// Gives the current test exclusive use of a shared cluster. Blocks while another test
             /// has it.
             ///
-            /// The test sees none of the earlier tests' findings. When it drops the guard, its
-            /// failure is reported, its faults are [checked](crate::Builder::faults_must_fire), and
-            /// the cluster is [restored](Cluster::restore). A failed test does not make the next
-            /// one fail.
+            /// The test's findings and its waits for records omit what earlier tests did. When it
+            /// drops the guard, its failure is reported, its faults are
+            /// [checked](crate::Builder::faults_must_fire) and healed, and the cluster is
+            /// [restored](Cluster::restore). A failed test does not make the next one fail.
             ///
             /// ```no_run
             #[doc = concat!("# use ", env!("CARGO_CRATE_NAME"), " as klamm;")]

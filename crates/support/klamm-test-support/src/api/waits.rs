@@ -19,13 +19,30 @@ macro_rules! wait_methods {
             /// would read. Returns the records of all partitions, sorted by partition and offset.
             ///
             /// The topic does not have to exist yet. The wait continues while a partition has no
-            /// leader, so that the result is complete.
+            /// leader, so that the result is complete. On a [shared cluster](Cluster::for_test), it
+            /// omits the records of earlier tests.
             ///
             /// # Errors
             ///
             /// Returns [`Error::Timeout`], with what blocks the wait, after 30 seconds.
             pub async fn wait_for_records(&self, topic: &str, count: usize) -> Result<Vec<LogRecord>, Error> {
                 self.wait_for_records_for($crate::api::DEFAULT_TIMEOUT, topic, count).await
+            }
+
+            /// Like [`Cluster::wait_for_records`], but counts and returns only the records for
+            /// which `condition` returns `true`. It is called once for each record.
+            ///
+            /// # Errors
+            ///
+            /// Returns [`Error::Timeout`], with the records that arrived instead, after 30 seconds.
+            pub async fn wait_for_matching_records(
+                &self,
+                topic: &str,
+                count: usize,
+                condition: impl FnMut(&LogRecord) -> bool,
+            ) -> Result<Vec<LogRecord>, Error> {
+                self.wait_for_matching_records_for($crate::api::DEFAULT_TIMEOUT, topic, count, condition)
+                    .await
             }
 
             /// Waits until a group will receive the next record of every partition of a topic, even

@@ -14,7 +14,7 @@ use crate::request::ApiRequest;
 use crate::route::{Route, get};
 
 /// The real time within which a restored cluster must recover.
-const RESTORE_TIMEOUT: Duration = Duration::from_secs(30);
+pub(super) const RESTORE_TIMEOUT: Duration = Duration::from_secs(30);
 
 fn cluster(hosted: &HostedCluster) -> Result<Cluster, ApiError> {
     let server = hosted.server();
@@ -24,12 +24,16 @@ fn cluster(hosted: &HostedCluster) -> Result<Cluster, ApiError> {
         .with_bootstrap_controllers(server.bootstrap_controllers()))
 }
 
-fn restore(hosted: &HostedCluster, request: &ApiRequest) -> Result<SessionResult, ApiError> {
-    let unfired = hosted.run_steps(request, Session::end)?;
-    block_on(hosted.running_server()?.restore(RESTORE_TIMEOUT)).map_err(|error| match error {
+pub(super) fn restore_error(error: RestoreError) -> ApiError {
+    match error {
         RestoreError::Node(NodeError::Dead(reason)) => cluster_dead_error(&reason),
         error => ApiError::conflict("IMPOSSIBLE", error.to_string()),
-    })?;
+    }
+}
+
+fn restore(hosted: &HostedCluster, request: &ApiRequest) -> Result<SessionResult, ApiError> {
+    let unfired = hosted.run_steps(request, Session::end)?;
+    block_on(hosted.running_server()?.restore(RESTORE_TIMEOUT)).map_err(restore_error)?;
     // The recovery does not belong to the next session.
     hosted.run_steps(request, Session::end)?;
     hosted.start_session();

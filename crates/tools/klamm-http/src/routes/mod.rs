@@ -18,6 +18,7 @@ mod recording;
 mod records;
 mod report;
 mod requests;
+mod scopes;
 mod search;
 pub(crate) mod steps;
 mod subjects;
@@ -36,6 +37,7 @@ use crate::route::Route;
 pub(crate) fn routes() -> Vec<Route> {
     let parts = [
         cluster::routes(),
+        scopes::routes(),
         overview::routes(),
         nodes::routes(),
         topics::routes(),

@@ -62,13 +62,14 @@ pub(super) fn routes() -> Vec<Route> {
             } else {
                 server.inspect(read)
             };
-            let Some(records) = records else {
+            let Some(mut records) = records else {
                 let message = match filter.broker {
                     Some(broker) => format!("broker {broker} is down or has no replica of {topic}-{index}"),
                     None => format!("{topic}-{index} has no leader; select a replica with ?broker=ID"),
                 };
                 return Err(ApiError::conflict("REPLICA_NOT_AVAILABLE", message));
             };
+            server.decode_records(topic, &mut records);
             json(records.into_iter().map(FullRecord::from).collect::<Vec<_>>())
         },
     )]

@@ -6,16 +6,20 @@ use std::task::Poll;
 
 use klamm_diagnosis::explain::describe_wait;
 use klamm_diagnosis::report::views::{FullRecord, Group};
-use klamm_server::{WaitError, block_on};
+use klamm_server::{Cursor, RecordWait, WaitError, block_on};
+use klamm_world::LogRecord;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::groups::group;
 use crate::error::ApiError;
-use crate::hosted::cluster_dead_error;
+use crate::hosted::{HostedCluster, cluster_dead_error};
 use crate::request::ApiRequest;
-use crate::route::{ResponseFormat, Route, json, query};
+use crate::route::{Reply, ResponseFormat, Route, json, post, query};
 use crate::{grammar, wait};
+
+/// The size of a piece of a streamed response.
+const PIECE_BYTES: usize = 64 << 10;
 
 /// The wait for a topic's records.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -26,6 +30,35 @@ struct CommittedRecordsQuery {
     /// The maximum real time to wait. The default is `30s`.
     #[schemars(regex(pattern = grammar::TIME))]
     timeout: Option<String>,
+}
+
+/// One request of a wait for records with a condition.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RecordsPoll {
+    /// The number of records to wait for.
+    count: usize,
+    /// The number of records in the earlier pages that meet the condition.
+    #[serde(default)]
+    matched: usize,
+    /// Whether the caller has a condition, which a timeout's message then mentions.
+    #[serde(default)]
+    has_condition: bool,
+    /// The maximum real time of the whole wait. The default is `30s`.
+    #[schemars(regex(pattern = grammar::TIME))]
+    timeout: Option<String>,
+    /// The cursor of the previous page.
+    cursor: Option<String>,
+}
+
+/// The records that no earlier page had. A binary key, value or header is given only in base64.
+#[derive(Debug, Serialize, JsonSchema)]
+struct RecordsPage {
+    records: Vec<FullRecord>,
+    cursor: String,
+    /// Whether all partitions have been read to their end. If enough records have matched, the wait
+    /// is then over.
+    complete: bool,
 }
 
 /// The wait for a group to consume a topic.
@@ -48,6 +81,33 @@ struct CaughtUpQuery {
     timeout: Option<String>,
 }
 
+fn poll(hosted: &HostedCluster, request: &ApiRequest, poll: RecordsPoll) -> Result<RecordsPage, ApiError> {
+    let (timeout, server) = (wait::timeout(poll.timeout.as_deref())?, hosted.running_server()?);
+    let cursor = poll.cursor.as_deref().map(str::parse).transpose().map_err(ApiError::invalid)?;
+    let mut cursor = cursor.unwrap_or_else(Cursor::start);
+    let (topic, RecordsPoll { count, matched, has_condition, .. }) = (request.path_param(0), poll);
+    let wait = RecordWait { topic, count, has_condition, timeout, describe: describe_wait };
+    let page = run(request, server.poll_records(wait, matched, &mut cursor))?;
+    let records = page.records.into_iter().map(|record| FullRecord::from(record).without_lossy_text());
+    Ok(RecordsPage { records: records.collect(), cursor: cursor.to_string(), complete: page.is_complete })
+}
+
+/// Returns a JSON array that is never in memory as a whole.
+fn stream(records: Vec<LogRecord>) -> Reply {
+    let (mut records, mut separator) = (records.into_iter(), "");
+    let elements = std::iter::from_fn(move || {
+        let mut piece = Vec::new();
+        while piece.len() < PIECE_BYTES
+            && let Some(record) = records.next()
+        {
+            piece.extend(std::mem::replace(&mut separator, ",").bytes());
+            serde_json::to_writer(&mut piece, &FullRecord::from(record)).ok()?;
+        }
+        (!piece.is_empty()).then_some(piece)
+    });
+    Reply::JsonStream(Box::new([b"[".to_vec()].into_iter().chain(elements).chain([b"]\n".to_vec()])))
+}
+
 pub(super) fn routes() -> Vec<Route> {
     vec![
         query(
@@ -58,13 +118,19 @@ pub(super) fn routes() -> Vec<Route> {
             ResponseFormat::Json(|generator| generator.subschema_for::<Vec<FullRecord>>()),
             |hosted, request, query: CommittedRecordsQuery| {
                 let (timeout, server) = (wait::timeout(query.timeout.as_deref())?, hosted.running_server()?);
-                let count = query.count.unwrap_or(0);
-                let records = run(
-                    request,
-                    server.wait_for_records(request.path_param(0), count, timeout, describe_wait),
-                )?;
-                json(Vec::from_iter(records.into_iter().map(FullRecord::from)))
+                let (topic, count) = (request.path_param(0), query.count.unwrap_or(0));
+                let wait =
+                    RecordWait { topic, count, has_condition: false, timeout, describe: describe_wait };
+                Ok(stream(run(request, server.wait_for_records(wait, |_| true))?))
             },
+        ),
+        post(
+            ("POST", "/v1/topics/{topic}/poll"),
+            "pollRecords",
+            "Waits for the next page of a topic's committed records, so that the caller can apply a \
+             condition to each record once.",
+            None,
+            poll,
         ),
         query(
             ("GET", "/v1/groups/{group}/consuming"),

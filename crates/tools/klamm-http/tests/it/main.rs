@@ -11,5 +11,6 @@ mod openapi;
 mod reference;
 mod sasl;
 mod schemas;
+mod scopes;
 mod search;
 mod timeline;

@@ -65,17 +65,16 @@ fn a_record_that_cannot_be_encoded_is_rejected_with_the_reason() {
     let at = control.address();
     register(&server, "t-value", "JSON", &json!({ "items": { "type": "integer" } }));
     for (value, subject, expected) in [
-        (
-            "[1.5]",
-            "t-value",
-            "cannot encode the value with version 1 of t-value: the document does not match",
-        ),
+        ("[1.5]", "t-value", "the value does not match schema 1 of t-value: the document does not match"),
         ("[1", "t-value", "the value is not valid JSON"),
-        ("[1]", "other", "value_schema: "),
+        ("[1]", "other", "subject other: "),
     ] {
         let (status, message) =
             rejection(at, &json!({ "value": value, "value_schema": { "subject": subject } }));
-        assert!(status == 400 && message.starts_with(expected), "{status} {message}");
+        assert!(
+            status == 400 && message.starts_with(&format!("cannot produce to t: {expected}")),
+            "{status} {message}"
+        );
     }
     let (status, message) = rejection(at, &json!({ "key_schema": { "subject": "t-value" } }));
     assert!(status == 400 && message.starts_with("key_schema is set, but key is not"), "{status} {message}");

@@ -46,6 +46,7 @@ pub(crate) struct Faults {
     pub(crate) is_uncorrected: bool,
     /// Whether the faults that were corrected after 0.4.0 have their former effects.
     pub(crate) acts_as_in_0_4: bool,
+    pub(crate) id_syntax: super::matching::IdSyntax,
     /// The transactions that a fault has timed out, until their coordinators have written the
     /// abort.
     pub(crate) aborting: Vec<AbortingTransaction>,

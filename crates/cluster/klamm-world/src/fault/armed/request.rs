@@ -9,7 +9,7 @@ use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::resource_error::Scope;
 use klamm_wire::{ApiKey, Request, Response, StrBytes, Uuid};
 
-use crate::fault::matching::{names_keys, topic_scope};
+use crate::fault::matching::{IdSyntax, names_keys, topic_scope};
 use crate::fault::{FaultId, MatchedRequest, RequestAction, RequestMatch, RequestOrigin};
 
 /// An armed request fault and its state.
@@ -24,6 +24,7 @@ pub struct RequestRule {
     /// Whether the error is sent even in versions of an API for which Kafka replaces it, as in
     /// 0.4.0.
     pub(crate) ignores_api_version: bool,
+    pub(crate) id_syntax: IdSyntax,
     selector: Aim,
     /// The latest fault that took a request which this one matches.
     pub(super) preceded_by: Option<FaultId>,
@@ -105,6 +106,7 @@ impl RequestRule {
             action,
             errors_after_handling: false,
             ignores_api_version: false,
+            id_syntax: IdSyntax::Wildcards,
             selector: Aim::new(seed, id),
             preceded_by: None,
             rejected_writes: 0,
@@ -125,7 +127,9 @@ impl RequestRule {
 
     /// Returns `true` if the fault can still fire, and its filters accept a request's header.
     pub fn may_match(&self, header: &MatchedRequest<'_>) -> bool {
-        !self.is_exhausted() && !self.extra_filter.matches_responses() && header.fits(&self.on)
+        !self.is_exhausted()
+            && !self.extra_filter.matches_responses()
+            && header.fits(&self.on, self.id_syntax)
     }
 
     /// Returns `true` if the fault names a topic or a partition.
@@ -138,7 +142,7 @@ impl RequestRule {
     pub(super) fn accepts(&self, request: Option<&Request>) -> bool {
         let has_acks_all = matches!(request, Some(Request::Produce(produce)) if produce.acks == -1);
         (self.extra_filter != ExtraFilter::AcksAll || has_acks_all)
-            && request.is_none_or(|request| names_keys(request, &self.on))
+            && request.is_none_or(|request| names_keys(request, &self.on, self.id_syntax))
     }
 
     pub(super) fn scope(&self, id_of: &dyn Fn(&StrBytes) -> Option<Uuid>) -> Scope {

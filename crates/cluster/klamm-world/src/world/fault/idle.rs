@@ -80,7 +80,7 @@ impl World {
             Some(topic) => self.metadata().is_none_or(|image| image.topics.id(topic).is_some()),
             None => true,
         };
-        may_include_topic && request.fits(&rule.on)
+        may_include_topic && request.fits(&rule.on, rule.id_syntax)
     }
 }
 

@@ -107,7 +107,10 @@ impl World {
         }
         let matched = match count {
             0 if rejected_writes > 0 => return Some("the requests that matched wrote nothing".to_owned()),
-            0 => return Some("no request matched".to_owned()),
+            0 => {
+                let seen = self.seen_ids(self.faults.registry.get(id)?);
+                return Some([vec!["no request matched".to_owned()], seen].concat().join("; "));
+            }
             1 => "1 request matched".to_owned(),
             _ => format!("{count} requests matched"),
         };

@@ -31,6 +31,7 @@ impl World {
     }
 
     pub(super) fn arm_rule(&mut self, mut rule: RequestRule) {
+        rule.id_syntax = self.faults.id_syntax;
         rule.ignores_api_version = self.faults.acts_as_in_0_4;
         let at = self.faults.requests.partition_point(|other| other.id < rule.id);
         self.faults.requests.insert(at, rule);

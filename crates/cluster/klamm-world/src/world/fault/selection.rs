@@ -8,6 +8,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use crate::fault::RequestFault;
 use crate::fault::armed::{Arrival, ExtraFilter, PendingResponseFault, PendingSelection, RequestRule};
 use crate::fault::armed::{Selection, prepare_throttled};
+use crate::fault::matching::IdSyntax;
 use crate::fault::release::FormerRelease;
 use crate::fault::{Fault, FaultId, MatchedRequest, RequestAction, RequestOrigin};
 use crate::input::Output;
@@ -217,6 +218,7 @@ impl World {
     /// Makes faults act as they did in an earlier release.
     pub(crate) const fn use_faults_of(&mut self, release: FormerRelease) {
         self.faults.is_uncorrected |= matches!(release, FormerRelease::V0_3);
-        self.faults.acts_as_in_0_4 = true;
+        self.faults.acts_as_in_0_4 |= !matches!(release, FormerRelease::V0_6);
+        self.faults.id_syntax = IdSyntax::Literal;
     }
 }

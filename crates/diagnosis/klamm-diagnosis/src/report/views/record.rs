@@ -60,11 +60,48 @@ pub struct FullRecord {
     timestamp_type: &'static str,
     /// The headers, in order, including duplicates.
     headers: Vec<Header>,
+    /// The key as JSON text, if it has a schema id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    decoded_key: Option<String>,
+    /// The reason that a key with a schema id cannot be decoded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key_error: Option<String>,
+    /// The value as JSON text, if it has a schema id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    decoded_value: Option<String>,
+    /// The reason that a value with a schema id cannot be decoded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value_error: Option<String>,
+}
+
+impl FullRecord {
+    /// Omits the strings of the binary fields, which their base64 makes redundant.
+    #[must_use]
+    pub fn without_lossy_text(mut self) -> Self {
+        let Record { key, value, key_base64, value_base64, .. } = &mut self.record;
+        key.take_if(|_| key_base64.is_some());
+        value.take_if(|_| value_base64.is_some());
+        for Header { value, value_base64, .. } in &mut self.headers {
+            value.take_if(|_| value_base64.is_some());
+        }
+        self
+    }
 }
 
 impl From<LogRecord> for FullRecord {
     fn from(record: LogRecord) -> Self {
+        let split = |decoded: Option<Result<String, String>>| match decoded {
+            Some(Ok(json)) => (Some(json), None),
+            Some(Err(error)) => (None, Some(error)),
+            None => (None, None),
+        };
+        let (key, value) = record.decoded.map_or((None, None), |decoded| (decoded.key, decoded.value));
+        let ((decoded_key, key_error), (decoded_value, value_error)) = (split(key), split(value));
         Self {
+            decoded_key,
+            key_error,
+            decoded_value,
+            value_error,
             partition: record.partition,
             record: Record::new(record.offset, record.leader_epoch, record.key, record.value, record.control),
             timestamp: record.timestamp,

@@ -99,7 +99,9 @@ impl Planner<'_> {
     /// Returns the group in the first argument. A file must declare it. In a running cluster any
     /// client may create it, so the step checks it when it runs.
     fn any_group(&mut self, line: &Line) -> Option<String> {
-        if self.names.allows_name_reuse { Some(line.text(0)) } else { self.resolve_group(line) }
+        let group = line.text(0);
+        let is_declared = self.names.groups.iter().any(|own| klamm_world::fault::matches_glob(&group, own));
+        if self.names.allows_name_reuse || is_declared { Some(group) } else { self.resolve_group(line) }
     }
 
     /// Returns a property that is at least 1, which is also its default.

@@ -25,8 +25,10 @@ use crate::error::ApiError;
 use crate::request::ApiRequest;
 use crate::route::{Reply, Route, json};
 use crate::routes::faults::{Fault, NewFault, wait_until_fired};
+use crate::routes::scopes::{EndedTest, NewTest, Test, test_id};
 use crate::routes::steps::{Outcome, SessionResult, Steps, check_injected, invalid_steps_error};
 use crate::routes::topics::NewTopic;
+use crate::turns::Turns;
 
 /// The timeout for creating or deleting a topic.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -40,7 +42,11 @@ pub(crate) struct Proxied {
     proxy: Arc<Proxy>,
     /// A client that inspects the cluster directly, bypassing the proxy and its faults.
     cluster: Mutex<RemoteBackend>,
-    step_queue: StepQueue<ProxyBackend>,
+    /// The step session outside any test.
+    step_queue: Arc<StepQueue<ProxyBackend>>,
+    /// The step sessions of the running tests, from the outermost.
+    tests: Mutex<Vec<Arc<StepQueue<ProxyBackend>>>>,
+    turns: Turns,
 }
 
 type Handler = fn(&Proxied, &ApiRequest) -> Result<Reply, ApiError>;
@@ -71,6 +77,8 @@ const HANDLERS: &[(&str, Handler)] = &[
         proxied.proxy.heal_all();
         json(SessionResult::from(unfired))
     }),
+    ("beginTest", |proxied, api_request| json(proxied.begin_test(api_request, api_request.body(None)?)?)),
+    ("endTest", |proxied, api_request| json(proxied.end_test(api_request)?)),
     ("faults", |proxied, _| json(proxied.faults())),
     ("fault", |proxied, api_request| json(Fault::from(proxied.fault(api_request)?))),
     ("waitUntilFired", |proxied, api_request| {
@@ -94,6 +102,10 @@ const HANDLERS: &[(&str, Handler)] = &[
     }),
 ];
 
+fn start_session(proxy: &Arc<Proxy>) -> Result<Arc<StepQueue<ProxyBackend>>, String> {
+    Ok(Arc::new(StepQueue::new(ProxyBackend::new(proxy.clone())?, || false)))
+}
+
 impl Proxied {
     /// Connects to the proxy's upstream cluster.
     ///
@@ -102,8 +114,31 @@ impl Proxied {
     /// Returns an error if the cluster does not respond.
     pub(crate) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
         let cluster = Mutex::new(RemoteBackend::open(proxy.upstream(), proxy.security())?);
-        let step_queue = StepQueue::new(ProxyBackend::new(proxy.clone())?, || false);
-        Ok(Self { proxy, cluster, step_queue })
+        let step_queue = start_session(&proxy)?;
+        Ok(Self { proxy, cluster, step_queue, tests: Mutex::default(), turns: Turns::default() })
+    }
+
+    fn begin_test(&self, api_request: &ApiRequest, test: NewTest) -> Result<Test, ApiError> {
+        let id = self.turns.begin(api_request, test.into_applicant()?, |_| {
+            let session =
+                start_session(&self.proxy).map_err(|error| ApiError::conflict("IMPOSSIBLE", error))?;
+            self.tests.lock().push(session);
+            Ok(())
+        })?;
+        Ok(Test { id: id.0 })
+    }
+
+    /// Ends a test's session, which has injected all of its faults.
+    fn end_test(&self, api_request: &ApiRequest) -> Result<EndedTest, ApiError> {
+        let mut ended = EndedTest::default();
+        self.turns.end(test_id(api_request)?, || {
+            let faults = || Vec::from_iter(self.proxy.faults().into_iter().map(|fault| fault.armed));
+            let (before, result) = (faults(), self.run_steps(api_request, Session::end));
+            self.tests.lock().pop();
+            ended.had_faults |= faults() != before;
+            result.map(drop)
+        })?;
+        Ok(ended)
     }
 
     /// Handles a request, or returns an error that lists what is supported behind a proxy.
@@ -127,7 +162,8 @@ impl Proxied {
         api_request: &ApiRequest,
         take: impl FnOnce(&mut Session<ProxyBackend>) -> T,
     ) -> Result<T, ApiError> {
-        let result = self.step_queue.run(&api_request.cancelled, || api_request.is_disconnected(), take);
+        let queue = self.tests.lock().last().unwrap_or(&self.step_queue).clone();
+        let result = queue.run(&api_request.cancelled, || api_request.is_disconnected(), take);
         result.ok_or_else(|| ApiError::invalid("the steps were cancelled because the client disconnected"))
     }
 

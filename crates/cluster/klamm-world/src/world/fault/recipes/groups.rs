@@ -17,14 +17,15 @@ use crate::world::World;
 const OFFSET_COMMIT_VERSION: i16 = 2;
 
 impl World {
-    /// Returns the member that sent `request`, if it is a commit for a group that `node`
-    /// coordinates and it advances an offset. Automatic commits also repeat unchanged offsets.
+    /// Returns the group and the member that sent `request`, if it is a commit that advances an
+    /// offset, for a group that matches `filter` and that `node` coordinates. Automatic commits
+    /// also repeat unchanged offsets.
     pub(super) fn advancing_member(
         &self,
         node: NodeId,
-        group: &StrBytes,
+        filter: &StrBytes,
         request: &Request,
-    ) -> Option<StrBytes> {
+    ) -> Option<(StrBytes, StrBytes)> {
         macro_rules! offsets {
             ($commit:ident) => {
                 $commit.topics.iter().flat_map(|topic| {
@@ -33,15 +34,18 @@ impl World {
                 })
             };
         }
-        let (member, offsets): (_, Vec<(&StrBytes, Uuid, i32, i64)>) = match request {
-            Request::OffsetCommit(commit) if commit.group_id.0 == *group => {
-                (&commit.member_id, offsets!(commit).collect())
+        let (group, member, offsets): (_, _, Vec<(&StrBytes, Uuid, i32, i64)>) = match request {
+            Request::OffsetCommit(commit) => {
+                (&commit.group_id.0, &commit.member_id, offsets!(commit).collect())
             }
-            Request::TxnOffsetCommit(commit) if commit.group_id.0 == *group => {
-                (&commit.member_id, offsets!(commit).collect())
+            Request::TxnOffsetCommit(commit) => {
+                (&commit.group_id.0, &commit.member_id, offsets!(commit).collect())
             }
             _ => return None,
         };
+        if !self.faults.id_syntax.matches(filter, group) {
+            return None;
+        }
         let view = self.broker(node)?.groups().remove(group)?;
         let advances = offsets.into_iter().any(|(name, id, index, offset)| {
             let is_topic = |topic: &StrBytes| {
@@ -50,7 +54,7 @@ impl World {
             let committed = view.offsets.iter().find(|(at, _)| at.partition == index && is_topic(&at.topic));
             offset > committed.map_or(0, |(_, offset)| *offset)
         });
-        (advances && view.members.contains_key(member)).then(|| member.clone())
+        (advances && view.members.contains_key(member)).then(|| (group.clone(), member.clone()))
     }
 
     /// Evicts a member whose commit the coordinator is about to handle.

@@ -54,10 +54,10 @@ impl World {
             // The group or the producer may not exist yet.
             Fault::RebalanceMidBatch { .. } | Fault::TimeOutNextTransaction { .. } => Ok(()),
             Fault::TimeOutTransaction { transactional_id } => {
-                self.open_transaction(transactional_id).map(drop)
+                self.open_transaction(&self.resolve_transactional_id(transactional_id)?).map(drop)
             }
             Fault::Redeliver { group, records } => {
-                self.plan_redelivery(definition, group, *records).map(drop)
+                self.plan_redelivery(definition, &self.resolve_group(group)?, *records).map(drop)
             }
             Fault::InsertRecord { partition, key, .. } => {
                 self.plan_insert(definition, partition, key.as_ref()).map(drop)
@@ -132,10 +132,13 @@ impl World {
             Fault::Cluster(fault) => self.arm_cluster(id, fault.clone(), out),
             Fault::Breakpoint(breakpoint) => self.arm_breakpoint(id, breakpoint.clone(), out),
             Fault::TimeOutTransaction { transactional_id } => {
-                let coordinator = self.open_transaction(transactional_id)?;
-                self.time_out_transaction(id, coordinator, transactional_id, out);
+                let transactional_id = self.resolve_transactional_id(transactional_id)?;
+                let coordinator = self.open_transaction(&transactional_id)?;
+                self.time_out_transaction(id, coordinator, &transactional_id, out);
             }
-            Fault::Redeliver { group, records } => self.redeliver(id, definition, group, *records, out)?,
+            Fault::Redeliver { group, records } => {
+                self.redeliver(id, definition, &self.resolve_group(group)?, *records, out)?;
+            }
             Fault::InsertRecord { partition, key, value } => {
                 self.insert_record(id, definition, partition, (key.as_ref(), value.as_ref()), out)?;
             }
@@ -190,8 +193,8 @@ impl World {
         let waiting: Vec<_> = self.faults.waiting.keys().copied().collect();
         for id in waiting {
             let Some(definition) = self.faults.registry.get(id).cloned() else { continue };
-            let client_id = definition.trigger().and_then(|on| on.client_id.as_ref());
-            if client_id.is_some_and(|client_id| incoming.client_id.as_ref() != Some(client_id)) {
+            if !self.faults.id_syntax.allows(definition.awaited_ids().client_id, incoming.client_id.as_ref())
+            {
                 continue;
             }
             match &definition {
@@ -203,17 +206,18 @@ impl World {
                     return None;
                 }
                 Fault::RebalanceMidBatch { group, .. } => {
-                    if let Some(member) = self.advancing_member(node, group, &incoming.request)
+                    if let Some((group, member)) = self.advancing_member(node, group, &incoming.request)
                         && self.count_request(id)
                     {
-                        self.evict_before_commit(id, node, group, &member, out);
+                        self.evict_before_commit(id, node, &group, &member, out);
                     }
                 }
-                Fault::TimeOutNextTransaction { transactional_id, .. }
-                    if self.commits_transaction(node, transactional_id, &incoming.request)
-                        && self.count_request(id) =>
-                {
-                    self.time_out_transaction(id, node, transactional_id, out);
+                Fault::TimeOutNextTransaction { transactional_id: filter, .. } => {
+                    if let Some(transactional_id) = self.committing_producer(node, filter, &incoming.request)
+                        && self.count_request(id)
+                    {
+                        self.time_out_transaction(id, node, transactional_id, out);
+                    }
                 }
                 _ => {}
             }

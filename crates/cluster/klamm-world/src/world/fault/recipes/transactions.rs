@@ -28,15 +28,18 @@ impl World {
         Err(FaultError::Invalid(format!("cannot time out the transaction of {transactional_id}: {reason}")))
     }
 
-    /// Returns `true` if `request` commits an open transaction that `node` coordinates.
-    pub(super) fn commits_transaction(
+    /// Returns the transactional id in `request`, if it matches `filter` and the request commits an
+    /// open transaction that `node` coordinates.
+    pub(super) fn committing_producer<'a>(
         &self,
         node: NodeId,
-        transactional_id: &StrBytes,
-        request: &Request,
-    ) -> bool {
-        matches!(request, Request::EndTxn(end) if end.committed && end.transactional_id.0 == *transactional_id)
-            && self.open_transaction(transactional_id) == Ok(node)
+        filter: &StrBytes,
+        request: &'a Request,
+    ) -> Option<&'a StrBytes> {
+        let Request::EndTxn(end) = request else { return None };
+        let id = &end.transactional_id.0;
+        let is_selected = end.committed && self.faults.id_syntax.matches(filter, id);
+        (is_selected && self.open_transaction(id) == Ok(node)).then_some(id)
     }
 
     /// Makes a coordinator abort an open transaction as timed out.

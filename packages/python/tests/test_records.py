@@ -179,6 +179,22 @@ def test_cleared_topic_keeps_its_offsets_and_clients(klamm, clients):
     assert klamm.wait_for_records("t", 0) == klamm.wait_for_records("wide", 0) == []
 
 
+@pytest.mark.parametrize("is_cleared", [True, False])
+def test_group_skips_deleted_records_but_not_cleared_ones(klamm, clients, is_cleared):
+    klamm.produce("t", "first")
+    consumer = clients.consumer(klamm, "t", **{"group.id": "g"})
+    assert clients.read(consumer, 1) == ["first"]
+    consumer.close()
+    klamm.produce("t", "unread")
+    if is_cleared:
+        klamm.clear_topics()
+    else:
+        klamm.run("delete-records t-0")
+    klamm.produce("t", "last")
+    assert clients.read(clients.consumer(klamm, "t", **{"group.id": "g"}), 1) == ["last"]
+    assert ("records-skipped" in str(klamm.findings())) != is_cleared
+
+
 def test_wildcard_selects_a_generated_transactional_id(klamm, clients):
     fault = klamm.time_out_next_transaction("totals-*")
     producer = clients.producer(klamm, **{"transactional.id": "totals-4f1c-1"})

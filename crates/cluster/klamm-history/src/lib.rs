@@ -75,6 +75,10 @@ use self::setbacks::first_error;
 pub use self::setbacks::{Setback, Wait};
 pub use self::writes::Write;
 
+/// The `client.id` with which klamm empties topics for a test, which then expects no consumer to
+/// read their records.
+pub const CLEARING_CLIENT: &str = "klamm-clear";
+
 /// The position of an event among all that the history has recorded.
 pub type Sequence = u64;
 

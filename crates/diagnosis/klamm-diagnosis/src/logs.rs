@@ -7,6 +7,7 @@ use klamm_common::trace::cause::DeletionCause;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
+use klamm_wire::messages::DeleteRecordsResponse;
 use klamm_world::{World, is_internal_topic};
 
 use crate::fix::Fix;
@@ -127,6 +128,8 @@ pub(crate) struct Entry {
     pub(crate) aborted: bool,
     /// The time of its transaction's marker.
     pub(crate) decided: Option<Moment>,
+    /// The time at which the test emptied the record's topic.
+    pub(crate) cleared: Option<Moment>,
     /// A loss has the election of the leader that does not have the record.
     pub(crate) fate: Fate<Election>,
 }
@@ -405,6 +408,7 @@ impl Logs {
                 readable: None,
                 aborted: false,
                 decided: None,
+                cleared: None,
                 fate: Fate::of_append(broker != log.election.leader, log.election),
             });
             log.entries.insert((offset, leader_epoch), id);
@@ -446,6 +450,22 @@ impl Logs {
                 DeletionCause::BelowLogStart => false,
             };
             (log.start, log.expiry) = (start, is_retention.then_some((at, cause.as_str())));
+        }
+    }
+
+    /// Observes the response to a request with which the test has emptied a topic.
+    pub(crate) fn on_cleared(&mut self, response: &DeleteRecordsResponse, at: Moment) {
+        for topic in &response.topics {
+            for result in &topic.partitions {
+                let partition = TopicPartition::new(topic.name.0.clone(), result.partition_index);
+                let Some(log) = self.find(&partition) else { continue };
+                for (_, id) in self.logs[log.0].entries.range(..(result.low_watermark, i32::MIN)).rev() {
+                    if self.entries[id.0].cleared.is_some() {
+                        break;
+                    }
+                    self.entries[id.0].cleared = Some(at);
+                }
+            }
         }
     }
 

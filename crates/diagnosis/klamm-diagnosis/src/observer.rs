@@ -5,10 +5,13 @@ use std::io::Read;
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, EventId, TopicPartition, TraceEvent, TraceKind, TransactionEvent};
-use klamm_history::{ClientEvent, Event, FaultRef, History, Host, Instant, Moment, Retention};
+use klamm_history::{
+    CLEARING_CLIENT, ClientEvent, Event, FaultRef, History, Host, Instant, Moment, Retention,
+};
 use klamm_sorted::{DynSort as _, SortedMap};
+use klamm_wire::messages::ResponseKind;
 use klamm_wire::request_topics::TopicRef;
-use klamm_wire::{ErrorCode, StrBytes, Uuid};
+use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
 use klamm_world::recording::{RecordingError, Replay};
 use klamm_world::{Command, Fault, FaultId, Input, World, WorldSettings};
 
@@ -188,6 +191,13 @@ impl Observer {
             self.transactions.on_outcome(&self.model, sent, response);
             self.rejections.on_outcome(&self.model, world, sent, response);
             self.clients.on_response(sent, response);
+            if &*sent.client == CLEARING_CLIENT
+                && let Some(Response::Other(response)) = response
+                && let ResponseKind::DeleteRecords(response) = &**response
+            {
+                let now = self.model.now();
+                self.model.logs.on_cleared(response, now);
+            }
         }
     }
 

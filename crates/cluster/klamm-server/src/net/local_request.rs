@@ -44,6 +44,22 @@ impl AdminConnection {
         self.driver.with("call", |state| state.request(self.id, request));
     }
 
+    /// Sends the connection's only request, and waits for its response.
+    pub(crate) async fn call(
+        self,
+        client_id: Option<&str>,
+        api_key: ApiKey,
+        api_version: i16,
+        request: Request,
+    ) -> Option<Response> {
+        self.send(client_id, api_key, api_version, request);
+        let mut responses = Vec::new();
+        while self.receive(&mut responses) && responses.is_empty() {
+            self.outbox.woken().await;
+        }
+        responses.pop().flatten()
+    }
+
     /// Appends the outcomes of the completed requests to `responses`, in request order. `None` is a
     /// request that has no response. Returns `false` if the connection is broken.
     pub fn receive(&self, responses: &mut Vec<Option<Response>>) -> bool {
@@ -74,11 +90,5 @@ pub(crate) async fn send_request(
     api_version: i16,
     request: Request,
 ) -> Option<Response> {
-    let connection = AdminConnection::open(driver, broker);
-    connection.send(None, api_key, api_version, request);
-    let mut responses = Vec::new();
-    while connection.receive(&mut responses) && responses.is_empty() {
-        connection.outbox.woken().await;
-    }
-    responses.pop().flatten()
+    AdminConnection::open(driver, broker).call(None, api_key, api_version, request).await
 }

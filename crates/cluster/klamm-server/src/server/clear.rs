@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::{TopicPartition, is_internal_topic};
+use klamm_history::CLEARING_CLIENT;
 use klamm_history::wait::{AcknowledgedRecords, LeaderLog};
 use klamm_types::Error;
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
@@ -15,7 +16,7 @@ use super::Server;
 use super::records::RETRY_BACKOFF;
 use crate::admin::{set_topic_config, topic_config};
 use crate::change::{Change, error_code};
-use crate::net::local_request::send_request;
+use crate::net::local_request::AdminConnection;
 use crate::runtime::enter;
 
 /// The DeleteRecords version to use, which every emulated release supports.
@@ -110,8 +111,8 @@ impl Server {
         let request =
             DeleteRecordsRequest::default().with_topics(vec![topic]).with_timeout_ms(REQUEST_TIMEOUT_MS);
         let (api, request) = (ApiKey::DeleteRecords, Request::DeleteRecords(request));
-        let response =
-            send_request(&self.core.driver, log.leader, api, DELETE_RECORDS_VERSION, request).await?;
+        let connection = AdminConnection::open(&self.core.driver, log.leader);
+        let response = connection.call(Some(CLEARING_CLIENT), api, DELETE_RECORDS_VERSION, request).await?;
         let Response::Other(response) = response else { return None };
         let ResponseKind::DeleteRecords(response) = *response else { return None };
         Some(error_code(response.topics.first()?.partitions.first()?.error_code))

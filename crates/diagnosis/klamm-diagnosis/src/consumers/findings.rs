@@ -262,11 +262,12 @@ impl<'a> Subject<'a> {
             let was_fetched = |id: &EntryId| {
                 [Some(self.progress), unattributed].iter().flatten().any(|it| it.delivered.contains_key(id))
             };
+            let was_cleared = |id: &EntryId| self.model.logs[*id].cleared.is_some_and(|at| at <= gap.at);
             let mut entries: Vec<_> = self
                 .model
                 .logs
                 .surviving(self.log, gap.offsets.clone())
-                .filter(|id| !was_fetched(id))
+                .filter(|id| !was_fetched(id) && !was_cleared(id))
                 .collect();
             if entries.is_empty() {
                 continue;

@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.TestTemplate;
-import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -38,8 +37,7 @@ public final class KlammExtension extends SharedClusterExtension
         BeforeAllCallback,
         BeforeEachCallback,
         TestExecutionExceptionHandler,
-        AfterEachCallback,
-        AfterAllCallback {
+        AfterEachCallback {
   private static final Namespace NAMESPACE = Namespace.create(KlammExtension.class);
   /** The system property in which {@code @EmbeddedKafka} publishes the broker addresses. */
   private static final String BROKERS_PROPERTY = "spring.embedded.kafka.brokers";
@@ -171,18 +169,18 @@ public final class KlammExtension extends SharedClusterExtension
 
   @Override
   public void afterAll(ExtensionContext context) {
-    ClassClusters used = context.getStore(NAMESPACE).remove(ClassClusters.class, ClassClusters.class);
     Klamm shared = clusterStore(context).remove(Klamm.class, Klamm.class);
     if (shared != null) {
       System.getProperties().remove(BROKERS_PROPERTY, shared.bootstrapServers());
     }
     // The remaining tests of an enclosing class use its cluster again.
     context.getParent().ifPresent(KlammExtension::publishSharedCluster);
-    if (shared != null) {
-      close(shared, context);
-    }
-    if (used != null) {
-      used.finish();
+    try {
+      if (shared != null) {
+        close(shared, context);
+      }
+    } finally {
+      super.afterAll(context);
     }
   }
 
@@ -282,7 +280,7 @@ public final class KlammExtension extends SharedClusterExtension
     }
     Klamm klamm = SessionCluster.get(context, options(test.get(), UnaryOperator.identity()));
     if (annotated.get().getTestMethod().isEmpty()) {
-      classClusters(annotated.get()).add(klamm);
+      restoreAfterClass(annotated.get(), klamm);
     }
     return Optional.of(klamm);
   }
@@ -301,19 +299,10 @@ public final class KlammExtension extends SharedClusterExtension
     Optional<SpringClusters.Application> found =
         SpringClusters.find(context).or(() -> SpringClusters.find(annotatedClass.get()));
     if (found.isPresent()) {
-      classClusters(annotatedClass.get()).add(found.get().klamm());
+      restoreAfterClass(annotatedClass.get(), found.get().klamm());
       System.setProperty(BROKERS_PROPERTY, found.get().klamm().bootstrapServers());
     }
     return found;
-  }
-
-  /** Returns the clusters that a class shares with other classes. Nested classes share the set. */
-  private static synchronized ClassClusters classClusters(ExtensionContext annotatedClass) {
-    Store store = annotatedClass.getStore(NAMESPACE);
-    if (store.get(ClassClusters.class) == null) {
-      store.put(ClassClusters.class, new ClassClusters());
-    }
-    return store.get(ClassClusters.class, ClassClusters.class);
   }
 
   private static void close(Klamm klamm, ExtensionContext context) {

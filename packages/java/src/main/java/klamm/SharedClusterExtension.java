@@ -8,12 +8,14 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
 import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ExtensionContext.Store;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -27,7 +29,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
  * each dynamic test its own turn.
  */
 public abstract class SharedClusterExtension
-    implements InvocationInterceptor, BeforeTestExecutionCallback, AfterTestExecutionCallback {
+    implements InvocationInterceptor, BeforeTestExecutionCallback, AfterTestExecutionCallback, AfterAllCallback {
   private static final Namespace NAMESPACE = Namespace.create(SharedClusterExtension.class);
   private static final String PARALLEL_PARAMETER = "junit.jupiter.execution.parallel.enabled";
 
@@ -131,6 +133,29 @@ public abstract class SharedClusterExtension
       // The factory's @AfterEach methods follow.
       Turn.takeInOrder(factory.turns());
     }
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) {
+    ClassClusters used = context.getStore(NAMESPACE).remove(ClassClusters.class, ClassClusters.class);
+    if (used != null) {
+      used.finish();
+    }
+  }
+
+  /**
+   * Checks and undoes the faults of a class's fixtures when the class ends, or when the last class that
+   * is using the cluster does.
+   *
+   * @param context the context of the class. A nested class ends with an enclosing class that has called this
+   * @param klamm a cluster that outlives the class
+   */
+  protected static synchronized void restoreAfterClass(ExtensionContext context, Klamm klamm) {
+    Store store = context.getStore(NAMESPACE);
+    if (store.get(ClassClusters.class) == null) {
+      store.put(ClassClusters.class, new ClassClusters());
+    }
+    store.get(ClassClusters.class, ClassClusters.class).add(klamm);
   }
 
   /**

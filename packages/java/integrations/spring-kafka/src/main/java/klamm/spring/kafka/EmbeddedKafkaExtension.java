@@ -78,9 +78,12 @@ public final class EmbeddedKafkaExtension extends SharedClusterExtension
       return ownCluster(context).stream().toList();
     }
     TestContext test = SpringInternals.testContext(context);
-    return test.hasApplicationContext()
-        ? List.of(test.getApplicationContext().getBean(BrokerCustomizer.CLUSTER_BEAN, Klamm.class))
-        : List.of();
+    if (!test.hasApplicationContext()) {
+      return List.of();
+    }
+    Klamm klamm = test.getApplicationContext().getBean(BrokerCustomizer.CLUSTER_BEAN, Klamm.class);
+    restoreAfterClass(context, klamm);
+    return List.of(klamm);
   }
 
   @Override

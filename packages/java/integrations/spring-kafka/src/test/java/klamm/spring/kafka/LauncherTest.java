@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import klamm.Fault;
 import klamm.Klamm;
 import klamm.TopicRecord;
 import org.apache.kafka.clients.admin.Admin;
@@ -78,6 +79,31 @@ class LauncherTest {
     TestExecutionSummary summary = run(tests);
     assertEquals(List.of(), summary.getFailures().stream().map(TestExecutionSummary.Failure::getException).toList());
     assertEquals(2, summary.getTestsSucceededCount());
+  }
+
+  @EmbeddedKafka(topics = "unfired-before-all")
+  @SpringJUnitConfig(Empty.class)
+  static class UnfiredBeforeAll {
+    private static Fault fault;
+
+    @BeforeAll
+    static void inject(Klamm klamm) {
+      fault = klamm.on("Produce").drop();
+    }
+
+    @RepeatedTest(2)
+    void hasTheFault() {
+      assertTrue(fault.armed());
+    }
+  }
+
+  @Test
+  void faultOfBeforeAllIsCheckedAndHealedAfterTheClass() {
+    TestExecutionSummary summary = run(UnfiredBeforeAll.class);
+    assertEquals(2, summary.getTestsSucceededCount());
+    String message = summary.getFailures().getFirst().getException().getMessage();
+    assertTrue(message.contains("never fired"), message);
+    assertFalse(UnfiredBeforeAll.fault.armed());
   }
 
   @Test

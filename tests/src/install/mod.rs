@@ -5,6 +5,8 @@ mod examples;
 mod guide;
 mod image;
 mod javascript;
+#[cfg(test)]
+mod package_examples;
 mod page;
 mod project;
 mod python;

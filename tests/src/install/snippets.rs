@@ -1,6 +1,7 @@
 //! Compiles the Rust snippets of the guides and the reference, as part of an async test.
 //!
-//! This file repeats each snippet, and a test checks that none is missing or differs.
+//! This file or `crates/klamm/tests/it/guides.rs` repeats each snippet, and a test checks that none
+//! is missing or differs.
 #![expect(dead_code, unused_variables, clippy::unused_async, reason = "the snippets are only compiled")]
 
 use std::time::Duration;
@@ -15,7 +16,8 @@ use super::page;
 #[test]
 fn every_rust_snippet_is_compiled() {
     let unindented = |code: &str| Vec::from_iter(code.lines().map(str::trim)).join("\n");
-    let compiled = unindented(include_str!("snippets.rs"));
+    let run = page::read("crates/klamm/tests/it/guides.rs").unwrap();
+    let compiled = unindented(&(run + include_str!("snippets.rs")));
     for directory in ["docs/guides", "docs/reference"] {
         for entry in std::fs::read_dir(crate::workspace::root().join(directory)).unwrap() {
             let path = format!("{directory}/{}", entry.unwrap().file_name().display());

@@ -17,6 +17,7 @@ mod fast;
 mod faults;
 mod findings;
 mod glob_import;
+mod guides;
 mod many;
 mod oauth;
 mod recipes;

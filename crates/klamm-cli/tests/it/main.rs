@@ -11,6 +11,7 @@ mod doctor_authorization;
 mod exit_codes;
 mod exploration_protocol;
 mod explore;
+mod explore_setup;
 mod flags;
 mod help;
 #[cfg(unix)]

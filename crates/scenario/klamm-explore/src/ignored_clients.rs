@@ -2,10 +2,30 @@
 //!
 //! A pattern is a `client.id`, or a role: `producer=TOPIC` or `consumer=TOPIC`, optionally followed
 //! by `@CLIENT_ID`, or `group=GROUP`. A name is a glob pattern, or `/N` for its order in the run.
+//! `registry=REQUEST` is a glob pattern for requests to the Schema Registry.
 
 use klamm_diagnosis::{Finding, FindingKind};
 use klamm_server::plan::{Api, Name, Point, Sighting, matches_glob};
 use klamm_sorted::SortedMap;
+
+/// The start of a pattern for requests to the Schema Registry.
+pub(crate) const REGISTRY_PREFIX: &str = "registry=";
+
+/// Returns the name of a request to the Schema Registry, which is `API:USER[:SUBJECT]:NUMBER` as in
+/// a token.
+pub(crate) fn registry_request(point: &Point, subject: &str, number: &str) -> String {
+    let subject = if point.api.has_topic() { format!(":{subject}") } else { String::new() };
+    format!("{:?}:{}{subject}:{number}", point.api, point.client.text)
+}
+
+fn matches_registry_request(pattern: &str, point: &Point) -> bool {
+    let Some(pattern) = pattern.strip_prefix(REGISTRY_PREFIX) else { return false };
+    let order = point.topic.order.map(|order| format!("/{order}"));
+    let number = point.position.to_string();
+    let mut subjects = [&point.topic.text].into_iter().chain(&order);
+    point.api.is_for_registry()
+        && subjects.any(|subject| matches_glob(pattern, &registry_request(point, subject, &number)))
+}
 
 /// What a client does with a topic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -158,7 +178,9 @@ impl<'a> IgnoredClients<'a> {
             Api::EndTxn | Api::Metadata => by_topic,
             _ => None,
         };
-        self.matches(&subject) || by_others == Some(&true)
+        self.matches(&subject)
+            || by_others == Some(&true)
+            || self.patterns.iter().any(|pattern| matches_registry_request(pattern, point))
     }
 
     /// Returns whether a finding is about an ignored client.
@@ -187,8 +209,12 @@ mod tests {
     ];
 
     fn ignored(pattern: &str) -> Vec<usize> {
+        ignored_among(REQUESTS, pattern)
+    }
+
+    fn ignored_among<const N: usize>(requests: [&str; N], pattern: &str) -> Vec<usize> {
         let mut tracker = Tracker::default();
-        let sightings = REQUESTS.map(|token| {
+        let sightings = requests.map(|token| {
             let mut point = token.parse::<Step>().unwrap().point;
             tracker.number(&mut point);
             Sighting::new(point, 0)
@@ -207,5 +233,22 @@ mod tests {
         assert_eq!(ignored("group=check"), [6, 8]);
         assert_eq!(ignored("group=*"), [2, 3, 5, 6, 7, 8]);
         assert_eq!(ignored("oth*"), [1]);
+    }
+
+    #[test]
+    fn registry_pattern_selects_requests_without_a_user_name() {
+        let requests = [
+            "registry-down@LookUpSchema::in-value:1",
+            "registry-down@LookUpSchema::in-value:2",
+            "registry-down@RegisterSchema::out-value:1",
+            "registry-down@FetchSchema::1",
+            "lose-response@Produce::out:0:1",
+        ];
+        let ignored = |pattern| ignored_among(requests, pattern);
+        assert_eq!(ignored("registry=LookUpSchema::in-value:1"), [0]);
+        assert_eq!(ignored("registry=*:in-value:*"), [0, 1]);
+        assert_eq!(ignored("registry=RegisterSchema::/2:*"), [2]);
+        assert_eq!(ignored("registry=FetchSchema::1"), [3]);
+        assert_eq!(ignored("registry=*"), [0, 1, 2, 3]);
     }
 }

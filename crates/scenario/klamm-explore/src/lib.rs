@@ -32,6 +32,7 @@ mod notes;
 mod options;
 mod output;
 mod own_clients;
+mod own_schemas;
 mod plans;
 mod priority;
 mod replay;

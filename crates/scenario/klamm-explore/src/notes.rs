@@ -81,7 +81,11 @@ fn ignored_clients(options: &Options, tests: &[Test]) -> Option<String> {
         let sightings = &test.reference.journal.sightings;
         let ignored = IgnoredClients::new(&options.selection.ignored_clients, sightings);
         for Sighting { point, .. } in sightings.iter().filter(|sighting| ignored.sent(&sighting.point)) {
-            if let Subject { role: Some(role), topic: Some(topic), client, .. } = Subject::of_point(point) {
+            if point.api.is_for_registry() {
+                clients.insert(point.describe());
+            } else if let Subject { role: Some(role), topic: Some(topic), client, .. } =
+                Subject::of_point(point)
+            {
                 clients.insert(role.describe(&client, &topic));
             }
         }
@@ -199,7 +203,7 @@ pub(crate) fn notes(options: &Options, tests: &[Test]) -> Vec<String> {
     if let Some((first, places)) = inferred.first().zip(places(inferred.iter().copied())) {
         let clients = text::shorten(first.own_clients.descriptions()).join("; ");
         notes.push(format!(
-            "Taken for the test's own clients{places}: {clients}. Any {} replaces this guess.",
+            "Taken for the test's own clients{places}: {clients}. To replace a guess, name such a client with {}.",
             options.style.name("--ignore-client")
         ));
     }

@@ -3,13 +3,14 @@
 //! The guess ranks their faults last, and can excuse a duplicate or an error. Connections identify
 //! the clients. Ids cannot separate them, because both often use the library's default.
 
-use klamm_diagnosis::{Finding, Guarantee};
-use klamm_server::plan::{Api, Name, Sighting};
+use klamm_diagnosis::{Finding, FindingKind, Guarantee};
+use klamm_server::plan::{Api, Name, Point, Sighting};
 use klamm_sorted::SortedSet;
 
 use crate::discovery::Test;
 use crate::explanation::Suggestion;
-use crate::ignored_clients::{Role, Subject};
+use crate::ignored_clients::{IgnoredClients, REGISTRY_PREFIX, Role, Subject, registry_request};
+use crate::own_schemas;
 use crate::run::Run;
 use crate::selection::Selection;
 
@@ -25,18 +26,33 @@ pub(crate) struct OwnClients {
 /// A client, as `--ignore-client` can name it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Client {
-    OfTopic { role: Role, topic: Name, id: String },
+    OfTopic {
+        role: Role,
+        topic: Name,
+        id: String,
+    },
     Group(Name),
+    /// All requests to the Schema Registry with the API, the user and the subject of this stream.
+    Registry(Box<Point>),
 }
 
 impl OwnClients {
-    /// Infers nothing if the user has said which clients are the test's.
+    /// Infers only what the user has not declared. Patterns for producers and consumers say nothing
+    /// about requests to the Schema Registry, and vice versa.
     pub(crate) fn infer(run: &Run, selection: &Selection) -> Self {
-        if selection.knows_own_clients() {
-            Self::default()
-        } else {
-            Self::from_requests(&run.journal.sightings)
+        let (sightings, patterns) = (&run.journal.sightings, &selection.ignored_clients);
+        let mut own =
+            if selection.knows_own_clients() { Self::default() } else { Self::from_requests(sightings) };
+        let ignored = IgnoredClients::new(patterns, sightings);
+        let knows_own_schemas = selection.has_service
+            || patterns.iter().any(|pattern| pattern.starts_with(REGISTRY_PREFIX))
+            || sightings.iter().any(|seen| seen.point.api.is_for_registry() && ignored.sent(&seen.point));
+        if !knows_own_schemas {
+            let streams =
+                own_schemas::infer(sightings, &|write| own.sent(write) || ignored.sent(&write.point));
+            own.clients.extend(streams.into_iter().map(|stream| Client::Registry(stream.into())));
         }
+        own
     }
 
     fn from_requests(sightings: &[Sighting]) -> Self {
@@ -111,6 +127,9 @@ impl OwnClients {
 
     /// Returns whether one of these clients sent a request of the run without faults.
     pub(crate) fn sent(&self, sighting: &Sighting) -> bool {
+        if sighting.point.api.is_for_registry() {
+            return self.clients.contains(&Client::Registry(sighting.point.stream().into()));
+        }
         self.connections.contains(&(sighting.connection, sighting.point.api))
             || self.groups.contains(&sighting.point.group)
     }
@@ -121,7 +140,8 @@ impl OwnClients {
     /// outrank the fault's point. Duplicate input, however, causes the application's duplicates.
     pub(crate) fn are_affected_in(&self, run: &Run, reference: &Run) -> bool {
         let is_own = |finding: &&Finding| {
-            self.include(&Subject::of_finding(finding, &run.journal.sightings), reference)
+            is_by_control_api(finding, run)
+                || self.include(&Subject::of_finding(finding, &run.journal.sightings), reference)
         };
         let (own, others): (Vec<_>, Vec<_>) =
             run.new_findings.iter().filter(|finding| finding.breaks.is_some()).partition(is_own);
@@ -129,13 +149,17 @@ impl OwnClients {
             return false;
         }
         let is_hit = run.journal.fired.last().is_some_and(|step| {
+            if step.point.api.is_for_registry() {
+                return usual_request(&step.point, reference).is_some_and(|request| self.sent(request));
+            }
             let mut subject = Subject::of_point(&step.point);
             if step.action.inserts() {
                 subject.role = Some(Role::Consumer);
             }
             self.include(&subject, reference)
         });
-        is_hit || (!own.is_empty() && others.is_empty())
+        let has_duplicate_input = own.iter().any(|finding| is_by_control_api(finding, run));
+        is_hit || has_duplicate_input || (!own.is_empty() && others.is_empty())
     }
 
     /// Returns whether these clients sent all of a subject's requests in the run without faults.
@@ -169,14 +193,38 @@ impl OwnClients {
     }
 }
 
+/// Returns whether a finding is a duplicate from a retry of the test's `produce` call. That write
+/// is in-process, so it gets no fault and has no sighting, but its leader can crash.
+fn is_by_control_api(finding: &Finding, run: &Run) -> bool {
+    let mut writes = run.journal.sightings.iter().filter(|seen| seen.point.api == Api::Produce);
+    let has_test = run.result.service.is_none();
+    has_test
+        && finding.kind == FindingKind::RecordDuplicated
+        && !writes.any(|write| finding.topic.as_ref() == Some(&write.point.topic.text))
+}
+
+/// Returns a request of the run without faults that corresponds to a point of another run.
+fn usual_request<'a>(point: &Point, reference: &'a Run) -> Option<&'a Sighting> {
+    let mut similar = reference.journal.sightings.iter().filter(|seen| seen.point.resembles(point));
+    let has_same_names = |seen: &&Sighting| {
+        seen.point.topic.text == point.topic.text && seen.point.client.text == point.client.text
+    };
+    similar.clone().find(has_same_names).or_else(|| similar.next())
+}
+
 /// Returns the option that declares the test's clients, for a run that has failed.
 ///
 /// Those are the inferred ones if the failure is theirs. If none were inferred, one producer and
 /// one consumer share a topic, and either may be the test's.
-pub(crate) fn suggestion(test: &Test, run: &Run) -> Option<Suggestion> {
-    let clients = if run.evidence.looks_like_own_client {
-        Vec::from_iter(test.own_clients.clients.iter().cloned())
-    } else if test.own_clients.clients.is_empty() {
+pub(crate) fn suggestion(test: &Test, run: &Run, selection: &Selection) -> Option<Suggestion> {
+    let registry_step = run.journal.fired.last().filter(|step| step.point.api.is_for_registry());
+    let is_same_kind = |client: &&Client| matches!(client, Client::Registry(_)) == registry_step.is_some();
+    let inferred = Vec::from_iter(test.own_clients.clients.iter().filter(is_same_kind).cloned());
+    let clients = if run.evidence.looks_like_own_client && !inferred.is_empty() {
+        inferred
+    } else if let Some(step) = registry_step.filter(|_| !selection.has_service) {
+        return ambiguous_request(&step.point, test, run);
+    } else if inferred.is_empty() && !selection.knows_own_clients() {
         vec![ambiguous_client(run, &test.reference)?]
     } else {
         return None;
@@ -186,6 +234,21 @@ pub(crate) fn suggestion(test: &Test, run: &Run) -> Option<Suggestion> {
         format!("{descriptions} {} the test's own", if clients.len() == 1 { "is" } else { "are" });
     let patterns: SortedSet<String> = clients.iter().map(|client| client.pattern(test, run)).collect();
     Some(Suggestion::repeated(condition, "--ignore-client", patterns))
+}
+
+/// Returns the option that excludes one request to the Schema Registry. The test and the application
+/// may send the same request, so only its number separates them.
+fn ambiguous_request(point: &Point, test: &Test, run: &Run) -> Option<Suggestion> {
+    let usual = &usual_request(point, &test.reference)?.point;
+    let pattern = registry_pattern(usual, &point.position.to_string(), test, run);
+    Some(Suggestion::new(format!("{} is the test's own", point.describe()), "--ignore-client", &pattern))
+}
+
+/// Returns the value of `--ignore-client` for the requests of a stream whose number matches.
+fn registry_pattern(stream: &Point, number: &str, test: &Test, run: &Run) -> String {
+    let points = run.journal.sightings.iter().map(|sighting| &sighting.point);
+    let subject = name_pattern(&stream.topic, points.map(|point| &point.topic).collect(), test);
+    format!("{REGISTRY_PREFIX}{}", registry_request(stream, &subject, number))
 }
 
 /// Returns the client that a run's last fault has hit, if its topic is both written and read.
@@ -205,6 +268,10 @@ impl Client {
         match self {
             Self::OfTopic { role, topic, id } => role.describe(id, topic),
             Self::Group(group) => format!("the group {}", group.text),
+            Self::Registry(stream) => {
+                let verb = if stream.api == Api::RegisterSchema { "registers" } else { "looks up" };
+                format!("the Schema Registry client that {verb} {}", stream.topic.text)
+            }
         }
     }
 
@@ -212,6 +279,7 @@ impl Client {
     fn pattern(&self, test: &Test, run: &Run) -> String {
         let points = || run.journal.sightings.iter().map(|sighting| &sighting.point);
         match self {
+            Self::Registry(stream) => registry_pattern(stream, "*", test, run),
             Self::Group(group) => {
                 format!("group={}", name_pattern(group, points().map(|point| &point.group).collect(), test))
             }
@@ -316,8 +384,6 @@ impl<'a> Traffic<'a> {
 
 #[cfg(test)]
 mod tests {
-    use klamm_server::plan::Point;
-
     use super::*;
 
     /// Returns the connections that are inferred. All clients have the same id. A request is a

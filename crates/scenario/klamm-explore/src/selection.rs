@@ -7,7 +7,7 @@ use klamm_server::plan::{
 };
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
-use crate::ignored_clients::IgnoredClients;
+use crate::ignored_clients::{IgnoredClients, REGISTRY_PREFIX};
 use crate::own_clients::OwnClients;
 
 /// The user's choice of faults and clients.
@@ -105,9 +105,9 @@ impl Selection {
         selection
     }
 
-    /// Returns whether the test's clients are known without a guess.
-    pub(crate) const fn knows_own_clients(&self) -> bool {
-        self.has_service || !self.ignored_clients.is_empty()
+    /// Returns whether the test's producers and consumers are known without a guess.
+    pub(crate) fn knows_own_clients(&self) -> bool {
+        self.has_service || self.ignored_clients.iter().any(|pattern| !pattern.starts_with(REGISTRY_PREFIX))
     }
 
     /// Returns the requests that may get faults. `context` has the requests that show the clients'

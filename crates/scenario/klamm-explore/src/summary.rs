@@ -165,7 +165,8 @@ impl<'a> Summary<'a> {
             failures: failures(options, tests, language),
             warnings: warnings(tests),
             side_effects: side_effect::group(tests),
-            knows_own_clients: options.selection.knows_own_clients(),
+            knows_own_clients: options.selection.has_service
+                || (options.selection.knows_own_clients() && !has_registry_failure(tests)),
             stale: Vec::new(),
             not_tried: notes::not_tried(options, tests, results.cancellation),
             notes: [notes::notes(options, tests), results.notes.clone()].concat(),
@@ -324,14 +325,18 @@ fn acceptance(options: &Options, trial: &Trial, class: Class, key: &str) -> Opti
     })
 }
 
+/// Returns whether a fault of the Schema Registry has failed, whose client may be the test's.
+fn has_registry_failure(tests: &[Test]) -> bool {
+    let failed = tests.iter().flat_map(|test| &test.trials).filter(|trial| trial.verdict.is_failed());
+    failed.flat_map(|trial| &trial.run.journal.fired).any(|step| step.point.api.is_for_registry())
+}
+
 fn suggestions(options: &Options, test: &Test, trial: &Trial) -> Vec<Suggestion> {
     if trial.verdict.exit_code() == 0 {
         return Vec::new();
     }
     let mut suggestions = trial.run.suggestions.clone();
-    if !options.selection.knows_own_clients() {
-        suggestions.extend(own_clients::suggestion(test, &trial.run));
-    }
+    suggestions.extend(own_clients::suggestion(test, &trial.run, &options.selection));
     if trial.verdict == Verdict::ShortWait {
         let condition = "the test cannot wait longer, and this fault may stay unchecked".to_owned();
         suggestions.push(Suggestion::new(condition, "--allow", "short-wait"));

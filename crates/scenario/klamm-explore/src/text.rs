@@ -109,6 +109,7 @@ fn damage(summary: &Summary<'_>) -> String {
 /// Returns a noun phrase for the client that a fault has hit.
 fn target(step: &Step) -> String {
     match Subject::of_point(&step.point) {
+        _ if step.point.api.is_for_registry() => step.point.describe(),
         Subject { topic: Some(topic), .. } if step.action.inserts() => {
             format!("the consumers of {}", topic.text)
         }

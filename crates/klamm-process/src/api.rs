@@ -102,9 +102,9 @@ impl Api {
             .map_err(|error| self.convert_timeout(error, timeout))
     }
 
-    /// Posts a JSON object for a request that can take up to `timeout`.
+    /// Posts a JSON object, and parses the response. klamm fails the request after `timeout`.
     #[track_caller]
-    pub(crate) fn post_long(
+    pub(crate) fn post_object(
         &self,
         path: &str,
         object: String,

@@ -14,7 +14,7 @@ impl Cluster {
         handle.reporter.start_test();
         let name = std::thread::current().name().unwrap_or_default().to_owned();
         // If the process has exited, the test's first call reports that.
-        let test = handle.api.post_long("/v1/tests", object([("name", name.into())]), DEFAULT_TIMEOUT);
+        let test = handle.api.post_object("/v1/tests", object([("name", name.into())]), DEFAULT_TIMEOUT);
         *lock(&handle.test) = test.ok().and_then(|test| test.at("id").number());
         let _ = handle.start_next_test(Ok(()));
     }

@@ -54,7 +54,7 @@ impl Cluster {
         let records = Vec::from_iter(records.into_iter().map(|record| to_json(record.into())));
         let path = format!("/v1/topics/{}/produce", path_segment(topic));
         self.handle().api.spawn(move |api| {
-            let response = api.post_long(&path, object([("records", records.into())]), DEFAULT_TIMEOUT)?;
+            let response = api.post_object(&path, object([("records", records.into())]), DEFAULT_TIMEOUT)?;
             let position = |at: &JsonValue| {
                 RecordMetadata::new(
                     at.at("partition").int_or_minus_one(),
@@ -63,6 +63,26 @@ impl Cluster {
             };
             Ok(response.at("records").elements().iter().map(position).collect())
         })
+    }
+
+    /// Registers a schema of the type `AVRO`, `JSON` or `PROTOBUF` as the next version of a
+    /// subject, and returns its id. No fault applies to this.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error with the registry's message if the schema is invalid or incompatible.
+    #[track_caller]
+    pub fn register_schema(&self, subject: &str, schema: &str, schema_type: &str) -> Result<u32, Error> {
+        let body =
+            object([("schema", schema.to_owned().into()), ("schema_type", schema_type.to_owned().into())]);
+        let path = format!("/v1/subjects/{}", path_segment(subject));
+        Ok(self
+            .handle()
+            .api
+            .post_object(&path, body, DEFAULT_TIMEOUT)?
+            .at("id")
+            .integer()
+            .unwrap_or_default())
     }
 
     /// Deletes all records of these topics, or of all but Kafka's internal topics if the slice is
@@ -77,7 +97,7 @@ impl Cluster {
         let body = object([("topics", topics.into())]);
         self.handle()
             .api
-            .spawn(move |api| api.post_long("/v1/records/clear", body, DEFAULT_TIMEOUT).map(drop))
+            .spawn(move |api| api.post_object("/v1/records/clear", body, DEFAULT_TIMEOUT).map(drop))
     }
 
     /// Reads one partition, where [`Cluster::wait_for_records`] waits for a whole topic.

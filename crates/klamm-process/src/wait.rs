@@ -65,7 +65,7 @@ impl Cluster {
                 ("timeout", time(timeout).into()),
                 ("cursor", cursor),
             ]);
-            let page = self.handle().api.spawn(move |api| api.post_long(&path, body, timeout)).await?;
+            let page = self.handle().api.spawn(move |api| api.post_object(&path, body, timeout)).await?;
             let records = page.at("records").elements().iter().map(crate::status::record);
             matches.extend(records.filter(|record| condition.as_mut().is_none_or(|is_met| is_met(record))));
             if page.at("complete").is_true() && matches.len() >= count {

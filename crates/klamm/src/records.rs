@@ -65,6 +65,17 @@ impl Cluster {
         Ok(positions.into_iter().map(|at| RecordMetadata::new(at.partition, at.offset)).collect())
     }
 
+    /// Registers a schema of the type `AVRO`, `JSON` or `PROTOBUF` as the next version of a
+    /// subject, and returns its id. No fault applies to this.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error with the registry's message if the schema is invalid or incompatible.
+    #[cfg(feature = "schema-registry")]
+    pub fn register_schema(&self, subject: &str, schema: &str, schema_type: &str) -> Result<u32, Error> {
+        self.server().register_schema(subject, schema, schema_type)
+    }
+
     /// Deletes all records of these topics, or of all but Kafka's internal topics if the slice is
     /// empty. Their offsets continue, and clients stay connected.
     ///

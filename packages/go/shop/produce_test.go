@@ -158,7 +158,7 @@ func TestValueThatDoesNotMatchItsSchemaFailsTheWaitThatReadsIt(t *testing.T) {
 	wantError(t, err, "cannot decode the value in partition 0 at offset 0: ")
 }
 
-func TestRegisterSchemaAuthenticatesAndReportsARejection(t *testing.T) {
+func TestRegisterSchemaOnASecuredClusterReportsARejection(t *testing.T) {
 	t.Parallel()
 	cluster := startSmall(t, klamm.SchemaRegistry(), klamm.User("alice", "secret"))
 	cluster.RegisterSchema("orders-value", `syntax = "proto3"; message Order { string item = 1; }`, "PROTOBUF")
@@ -167,7 +167,7 @@ func TestRegisterSchemaAuthenticatesAndReportsARejection(t *testing.T) {
 		t.Error(item)
 	}
 	cluster.RegisterSchema("a/b", orderSchema)
-	wantError(t, cluster.Try(func(c *klamm.Cluster) { c.RegisterSchema("a/b", `"int"`) }), `"a/b"`, "409", "incompatible")
+	wantError(t, cluster.Try(func(c *klamm.Cluster) { c.RegisterSchema("a/b", `"int"`) }), "subject a/b", "409", "incompatible")
 	wantError(t, cluster.Try(func(c *klamm.Cluster) { c.RegisterSchema("a/b", `"int"`, "AVRO", "JSON") }), "at most one")
 }
 

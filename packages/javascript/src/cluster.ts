@@ -23,7 +23,6 @@ import { KlammProcess } from "./process.js";
 import { NewRecord, type ProduceOptions, produceAll, type RecordMetadata } from "./produce.js";
 import { Recipes } from "./recipes.js";
 import { type RecordsOptions, readRecords, type WaitForRecordsOptions, waitForRecords } from "./records.js";
-import { registerSchema, type SchemaType } from "./register-schema.js";
 import { saveReport } from "./report.js";
 import { failAlongside, type Test, type TestContext, testOf, watchInterruption } from "./runner.js";
 import { SchemaRegistryRequests } from "./schema-registry.js";
@@ -50,20 +49,16 @@ export class Cluster extends Recipes implements AsyncDisposable {
   #api: Api | undefined;
   #cancelFinalCheck: (() => void) | undefined;
   readonly #scopes: Scopes;
-  /** The first user as `NAME:PASSWORD`. */
-  readonly #registryCredentials: string | undefined;
   /** The errors of tests that have been reported. Several hooks can end the same test. */
   readonly #reported = new WeakSet<object>();
 
   private constructor(
     private readonly serve: KlammProcess,
     timeoutSeconds: number,
-    users: Settings["users"] = {},
   ) {
     super();
     this.#api = new Api(serve.ready.http, () => serve.status(), timeoutSeconds, serve.reports);
     this.#scopes = new Scopes(this.#api, (outcome, context) => this.#check(outcome, context));
-    this.#registryCredentials = Object.entries(users)[0]?.join(":");
   }
 
   /**
@@ -82,7 +77,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
     const timeoutSeconds = callTimeout();
     const exploreDir = (settings as RunSettings)[EXPLORE_DIR];
     const serve = await KlammProcess.start(findBinary(), settingsOf(settings), writes, exploreDir);
-    const cluster = new Cluster(serve, timeoutSeconds, users);
+    const cluster = new Cluster(serve, timeoutSeconds);
     try {
       checkVersion((await cluster.api.get<ClusterState>(["cluster"])).klammVersion);
     } catch (error) {
@@ -295,14 +290,17 @@ export class Cluster extends Recipes implements AsyncDisposable {
   }
 
   /**
-   * Registers a schema as the next version of a subject, and returns the schema's id. If the cluster has users, the
-   * first one sends the request.
+   * Registers a schema as the next version of a subject, and returns the schema's id.
    *
-   * @throws SchemaRegistryError with the registry's message, if the schema is invalid or incompatible
+   * @throws RefusedError with the registry's message, if the schema is invalid or incompatible
    */
-  async registerSchema(subject: string, schema: string | object, type: SchemaType = "AVRO"): Promise<number> {
-    const registry = { url: this.schemaRegistryUrl, credentials: this.#registryCredentials };
-    return registerSchema(registry, subject, schema, type);
+  async registerSchema(
+    subject: string,
+    schema: string | object,
+    type: "AVRO" | "PROTOBUF" | "JSON" = "AVRO",
+  ): Promise<number> {
+    const body = { schema: typeof schema === "string" ? schema : JSON.stringify(schema), schema_type: type };
+    return (await this.api.post<{ id: number }>(["subjects", subject], body)).id;
   }
 
   /**

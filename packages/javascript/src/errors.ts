@@ -42,9 +42,6 @@ export class ClusterDeadError extends KlammError {}
 /** A record's key or value cannot be converted to plain data. */
 export class DecodeError extends KlammError {}
 
-/** The Schema Registry rejected a request, or did not respond. */
-export class SchemaRegistryError extends KlammError {}
-
 /** The result of a step, in the format of `klamm scenario run --json`. */
 export type StepResult = Record<string, unknown>;
 

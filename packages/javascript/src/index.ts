@@ -18,7 +18,6 @@ export { Line, type Many, type Nodes, type Peer, type Scalar, type Time } from "
 export { Node } from "./node.js";
 export { NewRecord, type ProduceOptions, type RecordMetadata } from "./produce.js";
 export type { WaitForRecordsOptions } from "./records.js";
-export type { SchemaType } from "./register-schema.js";
 export type { AppliedFault, SentRequest } from "./requests.js";
 export type { TestContext } from "./runner.js";
 export { SchemaRegistryRequests } from "./schema-registry.js";

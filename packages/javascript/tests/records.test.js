@@ -80,8 +80,6 @@ test("a secured registry rejects an incompatible schema with its message", async
   const cluster = await Cluster.start({ ...SETTINGS, users: { alice: "se:cret" } }, t);
   await cluster.registerSchema("t-value", ORDER);
   await assert.rejects(cluster.registerSchema("t-value", '"string"'), /subject t-value: .*incompatible.*status 409/);
-  await cluster.onSchemaRegistry().down();
-  await assert.rejects(cluster.registerSchema("t-value", ORDER), /SchemaRegistryError: .*no valid response/);
 });
 
 test("nothing is written if a record is invalid", async (t) => {

@@ -13,7 +13,6 @@ from klamm import (
     NewRecord,
     RecordMetadata,
     RefusedError,
-    SchemaRegistryError,
     UnknownTopicOrPartitionError,
     WaitTimeoutError,
 )
@@ -94,11 +93,8 @@ def test_subject_and_version_select_the_schema(klamm):
 @pytest.mark.klamm(users={"alice": "se:cret"})
 def test_secured_registry_rejects_an_incompatible_schema_with_its_message(klamm):
     klamm.register_schema("t-value", ORDER)
-    with pytest.raises(SchemaRegistryError, match=r"subject t-value: .*incompatible.*status 409"):
+    with pytest.raises(RefusedError, match=r"subject t-value: .*incompatible.*status 409"):
         klamm.register_schema("t-value", '"string"')
-    klamm.on_schema_registry().down()
-    with pytest.raises(SchemaRegistryError, match="no valid response"):
-        klamm.register_schema("t-value", ORDER)
 
 
 def test_nothing_is_written_if_a_record_is_invalid(klamm):

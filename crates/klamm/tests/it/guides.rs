@@ -29,10 +29,13 @@ async fn record_is_encoded_with_its_topics_schema() -> TestResult {
     let order = r#"{"type": "record", "name": "Order", "fields": [{"name": "item", "type": "string"}]}"#;
     std::fs::write(schemas.path().join("orders-value.avsc"), order)?;
     let cluster = Cluster::builder().brokers(1).topic("orders", 1, 1).schemas(schemas.path()).start().await?;
+    let schema_with_count = order.replace("}]", r#"}, {"name": "count", "type": "int", "default": 1}]"#);
     // Rust
+    cluster.register_schema("orders-value", &schema_with_count, "AVRO")?;
+    cluster.produce("orders", r#"{"item": "book", "count": 2}"#).await?;
     cluster.produce("orders", ProducerRecord::new(r#"{"item": "tea"}"#).version(1)).await?;
-    assert_eq!(cluster.wait_for_records("orders", 1).await?[0].decoded_value()?, r#"{"item":"tea"}"#);
-    assert_eq!(cluster.records("orders", 0)?[0].value.as_deref(), Some(&b"\0\0\0\0\x01\x06tea"[..]));
+    assert!(cluster.wait_for_records("orders", 2).await?[0].decoded_value()?.contains(r#""count":2"#));
+    assert_eq!(cluster.records("orders", 0)?[1].value.as_deref(), Some(&b"\0\0\0\0\x01\x06tea"[..]));
     Ok(())
 }
 

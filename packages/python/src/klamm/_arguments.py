@@ -54,14 +54,6 @@ class ServeArguments:
         """Returns whether klamm must be shut down gracefully."""
         return self._has_verbatim or not WRITING_OPTIONS.isdisjoint(self._names())
 
-    def first_user(self) -> str | None:
-        """Returns the first user of the cluster as `NAME:PASSWORD`."""
-        for argument in self._arguments:
-            name, _, value = argument.partition("=")
-            if name == "--user" and value:
-                return value
-        return None
-
     def to_list(self) -> list[str]:
         """Returns the arguments. They ask for free ports, unless they determine the ports."""
         has_ports = not {"--port", PUBLISHED_PORTS}.isdisjoint(self._names())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import os
 import sys
 import threading
@@ -13,9 +14,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 from types import TracebackType
-from typing import Any
+from typing import Any, Literal
 
-from klamm import _binary, _findings, _register_schema, _report
+from klamm import _binary, _findings, _report
 from klamm._api import Api, call_timeout
 from klamm._arguments import ServeArguments, plain
 from klamm._client_config import Client, client_config
@@ -40,7 +41,6 @@ from klamm._process import Process
 from klamm._produce import Produce
 from klamm._recipes import Recipes
 from klamm._record import Record
-from klamm._register_schema import SchemaType
 from klamm._running_test import RunningTest
 from klamm._schema_registry import SchemaRegistryRequests
 from klamm._scopes import Scopes
@@ -224,7 +224,6 @@ class Cluster(Produce, Recipes, Waits):
     def _configure(self, arguments: ServeArguments, shared: bool) -> None:
         self._arguments = arguments.to_list()
         self._shared = shared
-        self._registry_credentials = arguments.first_user()
         self._writes = arguments.may_write_files()
         self._process: Process | None = None
         self._connection: Api | None = None
@@ -455,15 +454,18 @@ class Cluster(Produce, Recipes, Waits):
         return str(self._ready["schema_registry"])
 
     def register_schema(
-        self, subject: str, schema: str | Mapping[str, Any], type: SchemaType = "AVRO"
+        self,
+        subject: str,
+        schema: str | Mapping[str, Any],
+        type: Literal["AVRO", "PROTOBUF", "JSON"] = "AVRO",
     ) -> int:
         """Registers a schema as the next version of a subject, and returns the schema's id.
 
-        Raises `SchemaRegistryError` with the registry's message if the schema is invalid or
-        incompatible. If the cluster has users, the first one sends the request.
+        Raises `RefusedError` with the registry's message if the schema is invalid or incompatible.
         """
-        url, credentials = self.schema_registry_url, self._registry_credentials
-        return _register_schema.register(url, credentials, subject, schema, type)
+        text = schema if isinstance(schema, str) else json.dumps(dict(schema))
+        body = {"schema": text, "schema_type": type}
+        return int(self._api.post("subjects", subject, body=body)["id"])
 
     def listener(self, name: str) -> str:
         """Returns the `bootstrap.servers` of an additional listener."""

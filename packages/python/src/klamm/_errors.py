@@ -29,10 +29,6 @@ class DecodeError(KlammError):
     """A record's key or value cannot be converted to plain data."""
 
 
-class SchemaRegistryError(KlammError):
-    """The Schema Registry rejected a request, or did not respond."""
-
-
 class ExpectationError(AssertionError):
     """A step or condition failed, or a fault never fired.
 

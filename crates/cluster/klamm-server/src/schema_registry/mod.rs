@@ -7,6 +7,7 @@ mod authentication;
 mod faults;
 mod http;
 mod journal;
+mod register;
 mod report;
 mod start;
 

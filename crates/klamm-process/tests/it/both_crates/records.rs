@@ -125,3 +125,18 @@ fn cleared_topics_are_empty_and_their_clients_continue() -> TestResult {
     assert_eq!(["t", "kept"].map(count), [0, 0]);
     Ok(())
 }
+
+#[test]
+fn schema_is_registered_unless_it_is_incompatible() -> TestResult {
+    let cluster = with_schemas();
+    let id =
+        cluster.register_schema("a/b", r#"syntax = "proto3"; message A { int32 n = 1; }"#, "PROTOBUF")?;
+    cluster.produce("t", ProducerRecord::new(r#"{"n": 3}"#).subject("a/b"))?;
+    assert_eq!(
+        cluster.records("t", 0)?[0].value.as_ref().map(|value| &value[1..5]),
+        Some(&id.to_be_bytes()[..])
+    );
+    let error = cluster.register_schema("t-value", r#""int""#, "AVRO").unwrap_err();
+    assert!(error.kind() == ErrorKind::Rejected && error.to_string().contains("incompatible"), "{error}");
+    Ok(())
+}

@@ -47,8 +47,7 @@ pub(super) fn routes() -> Vec<Route> {
     let clear = get(
         ("POST", "/v1/findings/clear"),
         "clearFindings",
-        "Omits the findings and faults so far from later responses. Call it before each test on a \
-         shared cluster.",
+        "Omits the findings and faults so far from later responses.",
         |hosted, _| {
             let server = hosted.server();
             server.clear_findings();

@@ -1,16 +1,17 @@
-//! Endpoints that list the Schema Registry's subjects, without its authentication and faults.
+//! Endpoints that list subjects and register schemas, without the Schema Registry's
+//! authentication and faults.
 
 use klamm_schema_registry::Registry;
 use klamm_schema_registry::view::{SubjectDetails, SubjectSummary};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::overview::has_part;
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
 use crate::page::{MAX_LIMIT, Page, PageQuery};
 use crate::request::ApiRequest;
-use crate::route::{ResponseFormat, Route, get, json, query};
+use crate::route::{ResponseFormat, Route, get, json, post, query};
 use crate::schemas::inspect_registry;
 
 /// The selection of subjects.
@@ -24,6 +25,32 @@ struct SubjectsQuery {
     /// The maximum number of subjects to return. Defaults to 50.
     #[schemars(range(min = 1, max = MAX_LIMIT))]
     limit: Option<usize>,
+}
+
+/// A schema to register.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NewSchema {
+    /// The schema's text.
+    schema: String,
+    /// `AVRO`, which is the default, `JSON` or `PROTOBUF`.
+    schema_type: Option<String>,
+}
+
+/// A registered schema.
+#[derive(Debug, Serialize, JsonSchema)]
+struct RegisteredSchema {
+    id: u32,
+}
+
+fn register(
+    hosted: &HostedCluster,
+    request: &ApiRequest,
+    new: NewSchema,
+) -> Result<RegisteredSchema, ApiError> {
+    let schema_type = new.schema_type.as_deref().unwrap_or("AVRO");
+    let id = hosted.running_server()?.register_schema(request.path_param(0), &new.schema, schema_type);
+    Ok(RegisteredSchema { id: id.map_err(|error| ApiError::conflict("SCHEMA_REJECTED", error.to_string()))? })
 }
 
 fn subject(hosted: &HostedCluster, request: &ApiRequest) -> Result<SubjectDetails, ApiError> {
@@ -53,6 +80,13 @@ pub(super) fn routes() -> Vec<Route> {
             "subject",
             "Returns the versions of a subject with their schemas, including soft-deleted ones.",
             subject,
+        ),
+        post(
+            ("POST", "/v1/subjects/{subject}"),
+            "registerSchema",
+            "Registers a schema as the next version of a subject, unless the subject has it, and returns its id.",
+            None,
+            register,
         ),
     ]
 }

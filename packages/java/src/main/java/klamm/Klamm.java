@@ -134,8 +134,7 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
-   * Registers a schema as the next version of a subject, unless the subject already has it. If the
-   * cluster has users, the first one sends the request.
+   * Registers a schema as the next version of a subject, unless the subject already has it.
    *
    * @param subject the subject, such as {@code orders-value}
    * @param schema the schema's text
@@ -144,7 +143,8 @@ public final class Klamm implements AutoCloseable, Recipes {
    * @throws KlammException with the registry's message, if the schema is invalid or incompatible
    */
   public int registerSchema(String subject, String schema, SchemaType type) {
-    return SchemaRegistration.register(this, process.credentials(), subject, schema, type);
+    Map<String, String> body = Map.of("schema", schema, "schema_type", type.name());
+    return api().post("/v1/subjects/" + Api.part(subject), body).get("id").id();
   }
 
   /**

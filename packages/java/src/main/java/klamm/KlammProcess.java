@@ -23,14 +23,12 @@ final class KlammProcess {
   /** The pseudo-argument that suppresses {@code --port=0}. It is not passed to klamm. */
   static final String PUBLISHED_PORTS = "--published-ports";
 
-  private static final String USER_FLAG = "--user=";
   private static final int START_SECONDS = 60;
   private static final int STOP_SECONDS = 5;
   /** The amount of stderr output that is retained. */
   private static final int MAX_STDERR_CHARS = 1 << 16;
 
   private final Process process;
-  private final List<String> command;
   private final boolean reports;
   private final boolean isExplored;
   private final StringBuilder stderr = new StringBuilder();
@@ -41,10 +39,9 @@ final class KlammProcess {
   /** Whether the process was running when {@link #stop()} was called. */
   private volatile boolean wasStopped;
 
-  private KlammProcess(Process process, List<String> command, boolean isExplored) {
+  private KlammProcess(Process process, boolean reports, boolean isExplored) {
     this.process = process;
-    this.command = command;
-    this.reports = command.contains(Report.ARGUMENT);
+    this.reports = reports;
     this.isExplored = isExplored;
     stderrReader = new Thread(this::readStderr, "klamm-" + process.pid());
     stderrReader.setDaemon(true);
@@ -77,7 +74,7 @@ final class KlammProcess {
       builder.environment().put(Explorer.DIRECTORY_VARIABLE, exploreDirectory);
     }
     try {
-      return new KlammProcess(builder.start(), command, isExplored);
+      return new KlammProcess(builder.start(), command.contains(Report.ARGUMENT), isExplored);
     } catch (IOException e) {
       throw new KlammException("START_FAILED", "cannot start " + command.get(0) + ": " + e.getMessage(), e);
     }
@@ -123,25 +120,6 @@ final class KlammProcess {
     Map<String, Object> config = new HashMap<>();
     properties.stringPropertyNames().forEach(name -> config.put(name, properties.getProperty(name)));
     return config;
-  }
-
-  /** Returns {@code USER:PASSWORD} of the first user, or null if klamm has created none. */
-  String credentials() {
-    for (String argument : command) {
-      if (argument.startsWith(USER_FLAG)) {
-        return argument.substring(USER_FLAG.length());
-      }
-    }
-    String files = users().isEmpty() ? null : ready.get("client_files").get(users().getFirst()).text();
-    if (files == null) {
-      return null;
-    }
-    try {
-      String password = Json.read(Files.readString(Path.of(files + "-librdkafka.json"))).get("sasl.password").text();
-      return password == null ? null : users().getFirst() + ":" + password;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** Returns whether the process records the data for findings and the failure report. */

@@ -157,12 +157,7 @@ class RecordsTest {
   }
 
   @KlammTest(brokers = 1, schemaRegistry = true, secure = "ssl", users = "alice:a secret")
-  void schemaIsRegisteredWithTheFirstUsersPassword(Klamm klamm) {
-    assertEquals(1, klamm.registerSchema("orders-value", SCHEMA.formatted("")));
-  }
-
-  @KlammTest(brokers = 1, schemaRegistry = true, args = {"--user", "bob:secret"})
-  void schemaIsRegisteredWithThePasswordOfARawArgument(Klamm klamm) {
+  void schemaIsRegisteredOnASecuredCluster(Klamm klamm) {
     assertEquals(1, klamm.registerSchema("orders-value", SCHEMA.formatted("")));
   }
 

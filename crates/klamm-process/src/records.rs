@@ -22,7 +22,7 @@ impl Cluster {
     /// Produces one record with `acks=all`, and returns its partition and offset. A string or a
     /// byte vector is a record with that value. The topic's schemas [encode](crate::Payload) text.
     ///
-    /// Request faults apply to it. It is retried after a retriable error, and is not idempotent.
+    /// Request faults apply to it. It is retried after a retriable error, and is idempotent.
     ///
     /// # Errors
     ///

@@ -41,6 +41,7 @@ use crate::recording::recorder::{FileRecorder, MemoryRecorder, NoRecording};
 use crate::recording::trace::TraceStream;
 use crate::runtime::Threads;
 use crate::scopes::Scopes;
+use crate::server::produce::IdleProducer;
 use crate::storage::disk_errors::DiskErrors;
 use crate::storage::write_barrier::WriteBarrier;
 
@@ -127,6 +128,7 @@ pub(crate) struct State {
     pub(crate) scopes: Scopes,
     /// The number of records without a key or a partition that tests have produced.
     pub(crate) unkeyed_records: u64,
+    pub(crate) idle_producers: Vec<IdleProducer>,
     outputs: Vec<Output>,
     /// The connections to wake after the lock is released.
     wakes: Vec<Arc<Outbox>>,
@@ -185,6 +187,7 @@ impl Driver {
             fault_closes: 0,
             scopes: Scopes::default(),
             unkeyed_records: 0,
+            idle_producers: Vec::new(),
             findings_start: klamm_common::EventId(0),
             timer_deadline: Timestamp::MAX,
             idle_searches: 0,

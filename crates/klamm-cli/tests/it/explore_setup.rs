@@ -91,7 +91,7 @@ fn input_from_the_control_api_starts_a_pipeline() {
 }
 
 #[test]
-fn duplicate_from_the_control_api_is_caused_by_the_test() {
+fn input_from_the_control_api_is_not_duplicated_by_a_failover() {
     // Under the fault, the leader crashes after only one of its followers has the input.
     let script = r#"
         if look_up old-value; then write_input; else
@@ -105,5 +105,5 @@ fn duplicate_from_the_control_api_is_caused_by_the_test() {
         fi
         check"#;
     let explored = explore_with(&["--faults=registry-error", "--real-time"], script);
-    explored.assert(0, "Caused by the test, not the application:");
+    explored.assert(0, "PASSED under");
 }

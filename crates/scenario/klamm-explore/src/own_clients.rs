@@ -3,7 +3,7 @@
 //! The guess ranks their faults last, and can excuse a duplicate or an error. Connections identify
 //! the clients. Ids cannot separate them, because both often use the library's default.
 
-use klamm_diagnosis::{Finding, FindingKind, Guarantee};
+use klamm_diagnosis::{Finding, Guarantee};
 use klamm_server::plan::{Api, Name, Point, Sighting};
 use klamm_sorted::SortedSet;
 
@@ -140,8 +140,7 @@ impl OwnClients {
     /// outrank the fault's point. Duplicate input, however, causes the application's duplicates.
     pub(crate) fn are_affected_in(&self, run: &Run, reference: &Run) -> bool {
         let is_own = |finding: &&Finding| {
-            is_by_control_api(finding, run)
-                || self.include(&Subject::of_finding(finding, &run.journal.sightings), reference)
+            self.include(&Subject::of_finding(finding, &run.journal.sightings), reference)
         };
         let (own, others): (Vec<_>, Vec<_>) =
             run.new_findings.iter().filter(|finding| finding.breaks.is_some()).partition(is_own);
@@ -158,8 +157,7 @@ impl OwnClients {
             }
             self.include(&subject, reference)
         });
-        let has_duplicate_input = own.iter().any(|finding| is_by_control_api(finding, run));
-        is_hit || has_duplicate_input || (!own.is_empty() && others.is_empty())
+        is_hit || (!own.is_empty() && others.is_empty())
     }
 
     /// Returns whether these clients sent all of a subject's requests in the run without faults.
@@ -191,16 +189,6 @@ impl OwnClients {
     pub(crate) fn descriptions(&self) -> Vec<String> {
         self.clients.iter().map(Client::describe).collect()
     }
-}
-
-/// Returns whether a finding is a duplicate from a retry of the test's `produce` call. That write
-/// is in-process, so it gets no fault and has no sighting, but its leader can crash.
-fn is_by_control_api(finding: &Finding, run: &Run) -> bool {
-    let mut writes = run.journal.sightings.iter().filter(|seen| seen.point.api == Api::Produce);
-    let has_test = run.result.service.is_none();
-    has_test
-        && finding.kind == FindingKind::RecordDuplicated
-        && !writes.any(|write| finding.topic.as_ref() == Some(&write.point.topic.text))
 }
 
 /// Returns a request of the run without faults that corresponds to a point of another run.

@@ -1,6 +1,7 @@
 //! Encodes, partitions and produces the records of a test.
 
 use std::borrow::Cow;
+use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, Instant};
 
 use klamm_common::{TopicPartition, describe_unknown_name};
@@ -10,7 +11,7 @@ use klamm_wire::BatchBuilder;
 
 use super::Server;
 use super::records::RecordBatch;
-use crate::records::record::ProducerRecord;
+use crate::records::record::{ProducerRecord, now};
 use crate::records::{BATCH_BYTES, Encoder, Field, SchemaChoice};
 
 /// The most bytes that the framing adds to a record, and to each of its headers.
@@ -36,6 +37,27 @@ pub struct Position {
 
 /// Record batches, each with the indexes of its records in the input.
 pub type Batches = Vec<(RecordBatch, Vec<usize>)>;
+
+/// A producer id that no call is using, and its next epoch.
+///
+/// Each call has a new epoch, in which its sequence numbers start at 0. It therefore does not depend
+/// on what became of the records of an earlier call.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct IdleProducer {
+    id: i64,
+    epoch: i16,
+}
+
+impl IdleProducer {
+    /// Chooses an id without InitProducerId, which would consume a test's faults and producer ids.
+    /// The microseconds since 1970 are far above the ids that the controller assigns, and differ
+    /// from those in a data directory.
+    fn new() -> Self {
+        static LATEST: AtomicI64 = AtomicI64::new(0);
+        LATEST.fetch_max(now().saturating_mul(1000), Ordering::Relaxed);
+        Self { id: LATEST.fetch_add(1, Ordering::Relaxed), epoch: 0 }
+    }
+}
 
 /// The encoders that the records of one call have needed.
 struct EncoderCache<'a> {
@@ -73,7 +95,7 @@ fn max_size(record: &ProducerRecord<'_>) -> usize {
 }
 
 impl Server {
-    /// Produces records with `acks=all`, and returns their positions in the same order.
+    /// Produces records idempotently with `acks=all`, and returns their positions in the same order.
     ///
     /// # Errors
     ///
@@ -86,12 +108,16 @@ impl Server {
         deadline: Duration,
     ) -> Result<Vec<Position>, Error> {
         let (started, mut positions) = (Instant::now(), vec![Position::default(); records.len()]);
-        for (batch, indexes) in self.build_batches(topic, records)? {
+        let idle = self.core.driver.inspect("produce", |state| state.idle_producers.pop());
+        let producer = idle.unwrap_or_else(IdleProducer::new);
+        for (batch, indexes) in self.build(topic, records, Some(producer))? {
             let base_offset = self.append(&batch, deadline.saturating_sub(started.elapsed())).await?;
             for (offset, index) in (base_offset..).zip(indexes) {
                 positions[index] = Position { partition: batch.partition.partition, offset };
             }
         }
+        let next = producer.epoch.checked_add(1).map(|epoch| IdleProducer { epoch, ..producer });
+        self.core.driver.inspect("produce", |state| state.idle_producers.extend(next));
         Ok(positions)
     }
 
@@ -102,6 +128,15 @@ impl Server {
     ///
     /// Returns an error if a partition does not exist, or a record does not match its schema.
     pub fn build_batches(&self, topic: &str, records: Vec<NewRecord>) -> Result<Batches, Error> {
+        self.build(topic, records, None)
+    }
+
+    fn build(
+        &self,
+        topic: &str,
+        records: Vec<NewRecord>,
+        producer: Option<IdleProducer>,
+    ) -> Result<Batches, Error> {
         let partitions = self.existing_partitions(topic)?;
         let partition = |index| TopicPartition::new(topic.to_owned(), index);
         let unkeyed = records.iter().filter(|new| new.record.key.is_none() && new.record.partition.is_none());
@@ -148,7 +183,12 @@ impl Server {
 
         let mut batches = Vec::new();
         for (index, builders) in builders {
-            for (builder, indexes) in builders {
+            let mut sequence = 0;
+            for (mut builder, indexes) in builders {
+                if let Some(IdleProducer { id, epoch }) = producer {
+                    builder = builder.producer(id, epoch, sequence);
+                    sequence += indexes.len() as i32;
+                }
                 let invalid = |error| format!("cannot produce to {topic}: {error}");
                 let batch =
                     builder.build().map_err(|error| Error::new(ErrorKind::InvalidInput, invalid(error)))?;

@@ -140,3 +140,17 @@ fn schema_is_registered_unless_it_is_incompatible() -> TestResult {
     assert!(error.kind() == ErrorKind::Rejected && error.to_string().contains("incompatible"), "{error}");
     Ok(())
 }
+
+#[test]
+fn retry_writes_no_duplicate() -> TestResult {
+    let cluster = builder().topic("t", 1, 3).start_blocking()?;
+    for offset in 0..3 {
+        let _fault = cluster.lose_ack("t")?;
+        assert_eq!(cluster.produce("t", "same")?.offset, offset);
+        cluster.fail_over("t", 0)?;
+        cluster.restore()?;
+    }
+    assert_eq!(cluster.records("t", 0)?.len(), 3);
+    cluster.assert_no_findings();
+    Ok(())
+}

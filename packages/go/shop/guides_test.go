@@ -23,7 +23,7 @@ func TestWritesAndReadsRecords(t *testing.T) {
 		Headers:   []klamm.Header{{Key: "trace", Value: []byte("7f")}},
 		Partition: new(2),
 	})
-	cluster.ProduceAll[any]("orders", "a book", []byte{0, 1})
+	cluster.ProduceAll("orders", "a book", "a pen")
 
 	isOrder := func(record klamm.TopicRecord) bool { return string(record.Key) == "o-1" }
 	order := cluster.WaitForMatchingRecords("orders", 1, 30*time.Second, isOrder)[0]

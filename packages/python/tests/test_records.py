@@ -191,6 +191,17 @@ def test_group_skips_deleted_records_but_not_cleared_ones(klamm, clients, is_cle
     assert ("records-skipped" in str(klamm.findings())) != is_cleared
 
 
+def test_poison_pill_of_the_test_is_not_guessed_to_be_the_cause(klamm, clients):
+    klamm.register_schema("t-value", ORDER)
+    klamm.produce("t", b"poison")
+    consumer = clients.consumer(klamm, "t")
+    assert clients.read(consumer, 1) == ["poison"]
+    assert "value-not-decodable" not in klamm._api.get("findings")["explanation"]
+    clients.send(clients.producer(klamm), "t", "from a client")
+    assert clients.read(consumer, 1) == ["from a client"]
+    assert "value-not-decodable" in klamm._api.get("findings")["explanation"]
+
+
 def test_wildcard_selects_a_generated_transactional_id(klamm, clients):
     fault = klamm.time_out_next_transaction("totals-*")
     producer = clients.producer(klamm, **{"transactional.id": "totals-4f1c-1"})

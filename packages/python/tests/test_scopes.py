@@ -86,6 +86,27 @@ def test_fixtures_that_are_looked_up_stay_outside_the_test(pytester):
     run(pytester, tests).assert_outcomes(passed=3)
 
 
+def test_failure_has_findings_if_a_cached_fixture_has_looked_up_the_cluster(pytester):
+    tests = """
+        import pytest
+
+        @pytest.fixture(scope="session")
+        def indirect(request):
+            return request.getfixturevalue("klamm_session")
+
+        @pytest.mark.parametrize("count", [1, 2])
+        def test_fails(indirect, count):
+            indirect.produce_all("t", ["a"] * count)
+            assert False
+
+        def test_without_a_cluster():
+            assert False
+        """
+    outcome = run(pytester, tests)
+    outcome.stdout.fnmatch_lines(["*t got 1 record*", "*t got 2 records*"])
+    outcome.stdout.no_fnmatch_line("*t got no records*")
+
+
 def test_looking_up_a_fixture_does_not_heal_the_faults_of_the_test(pytester):
     tests = """
         def test_unfired(request, application):

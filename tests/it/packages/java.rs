@@ -29,7 +29,8 @@ fn run_maven(name: &str, arguments: &[&str], classes: &[&str]) {
     }
 }
 
-/// One build tests the package, its integrations and `examples/spring`, so each is compiled and tested once.
+/// One build tests the package, its integrations and `examples/spring`, so each is compiled and
+/// tested once.
 #[test]
 fn package_integrations_and_spring_example_pass_their_tests() {
     if toolchain::skip("the Java package", &java::PROGRAMS) {

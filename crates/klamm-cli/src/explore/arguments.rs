@@ -168,7 +168,8 @@ pub(crate) struct Arguments {
     ///
     /// PATTERN is a client.id such as 'test-*', or a role: producer=TOPIC, consumer=TOPIC or
     /// group=GROUP. registry=REQUEST excludes requests to the Schema Registry, such as
-    /// 'registry=*:orders-value:*'. Without this option, klamm guesses which clients are the test's.
+    /// 'registry=*:orders-value:*'. Without this option, klamm guesses which clients are the
+    /// test's.
     #[arg(long, value_name = "PATTERN")]
     ignore_client: Vec<String>,
     /// Faults to inject, separated by commas [default: default]

@@ -224,8 +224,8 @@ pub(crate) fn suggestion(test: &Test, run: &Run, selection: &Selection) -> Optio
     Some(Suggestion::repeated(condition, "--ignore-client", patterns))
 }
 
-/// Returns the option that excludes one request to the Schema Registry. The test and the application
-/// may send the same request, so only its number separates them.
+/// Returns the option that excludes one request to the Schema Registry. The test and the
+/// application may send the same request, so only its number separates them.
 fn ambiguous_request(point: &Point, test: &Test, run: &Run) -> Option<Suggestion> {
     let usual = &usual_request(point, &test.reference)?.point;
     let pattern = registry_pattern(usual, &point.position.to_string(), test, run);

@@ -57,6 +57,8 @@ class Api:
         self.fault_origins: dict[int, Origin] = {}
         #: The number of requests that may have changed the cluster, apart from its records.
         self.changes = 0
+        #: The number of all requests.
+        self.requests = 0
 
     def get(self, *path: object, **query: object) -> Any:
         """Sends a GET request."""
@@ -126,6 +128,7 @@ class Api:
         source: str | None,
     ) -> tuple[HTTPConnection, HTTPResponse]:
         url = "/v1/" + "/".join(quote(str(part), safe="") for part in path)
+        self.requests += 1
         is_about_records = method == "POST" and url.endswith(RECORD_REQUESTS)
         if method != "GET" and not is_about_records:
             self.changes += 1

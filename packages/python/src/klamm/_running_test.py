@@ -43,6 +43,11 @@ class RunningTest:
             resumed = scope.id if scope else None
             self._scopes[cluster] = cluster._scopes.begin(self._name, None, resumed)
 
+    def has_called(self, cluster: Cluster) -> bool:
+        """Returns whether a shared cluster has received a call since the test began on it."""
+        scope = self._scopes.get(cluster)
+        return scope is not None and scope.requests != cluster._api.requests
+
     def restore(self, cluster: Cluster) -> None:
         """Undoes the test's faults on a shared cluster, if it has begun there."""
         if cluster in self._scopes:

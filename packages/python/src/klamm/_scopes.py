@@ -20,6 +20,8 @@ class Scope:
     thread: threading.Thread | None
     #: The value of `Api.changes` when the test began.
     changes: int
+    #: The value of `Api.requests` at that time.
+    requests: int
 
 
 class Scopes:
@@ -36,7 +38,8 @@ class Scopes:
         # Replace unpaired surrogates, which JSON cannot carry.
         valid_name = name.encode(errors="replace").decode()
         body = {"name": valid_name, "parent": self._parent(), "resume": resume}
-        scope = Scope(self._api.post("tests", body=body)["id"], name, thread, self._api.changes)
+        test = self._api.post("tests", body=body)
+        scope = Scope(test["id"], name, thread, self._api.changes, self._api.requests)
         with self._lock:
             self._running.append(scope)
         return scope

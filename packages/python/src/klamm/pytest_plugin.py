@@ -224,9 +224,14 @@ def _add_to_failure(report: pytest.TestReport, text: str) -> bool:
 
 def _clusters(item: pytest.Item) -> list[Cluster]:
     """Returns the running clusters that a test uses."""
-    fixtures = _fixtures(item)
-    used = _report.active_clusters.items()
-    return [cluster for cluster, fixture in used if not fixture or fixture in fixtures]
+    fixtures, test = _fixtures(item), RunningTest.current
+    clusters = []
+    for cluster, fixture in _report.active_clusters.items():
+        # A test does not list a fixture that a cached fixture has looked up.
+        was_called = test is not None and not test.has_ended and test.has_called(cluster)
+        if not fixture or fixture in fixtures or was_called:
+            clusters.append(cluster)
+    return clusters
 
 
 def _fixtures(item: pytest.Item) -> Sequence[str]:

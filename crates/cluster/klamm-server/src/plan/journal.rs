@@ -23,8 +23,8 @@ pub struct Traits {
     pub has_acks_all: bool,
     /// The producer is idempotent.
     pub is_idempotent: bool,
-    /// The producer writes, or the request to the Schema Registry is sent, while a client is reading
-    /// another topic that has records.
+    /// The producer writes, or the request to the Schema Registry is sent, while a client is
+    /// reading another topic that has records.
     pub follows_read: bool,
     /// The fetched topic is compacted.
     pub is_compacted: bool,

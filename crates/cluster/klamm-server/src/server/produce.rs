@@ -40,8 +40,8 @@ pub type Batches = Vec<(RecordBatch, Vec<usize>)>;
 
 /// A producer id that no call is using, and its next epoch.
 ///
-/// Each call has a new epoch, in which its sequence numbers start at 0. It therefore does not depend
-/// on what became of the records of an earlier call.
+/// Each call has a new epoch, in which its sequence numbers start at 0. It therefore does not
+/// depend on what became of the records of an earlier call.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct IdleProducer {
     id: i64,
@@ -95,7 +95,8 @@ fn max_size(record: &ProducerRecord<'_>) -> usize {
 }
 
 impl Server {
-    /// Produces records idempotently with `acks=all`, and returns their positions in the same order.
+    /// Produces records idempotently with `acks=all`, and returns their positions in the same
+    /// order.
     ///
     /// # Errors
     ///

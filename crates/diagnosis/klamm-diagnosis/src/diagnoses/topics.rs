@@ -8,6 +8,7 @@ use klamm_wire::StrBytes;
 use super::{Case, Diagnosis, Rank, between, consumer, note};
 use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
+use crate::library::KLAMM_CLIENT;
 use crate::logs::{Entry, EntryId, LogId};
 use crate::text::count;
 
@@ -138,8 +139,12 @@ impl<'a> Case<'a> {
             .reads
             .iter()
             .find(|read| read.log == log && read.last_delivery.is_some_and(|at| self.is_in_test(at)))?;
-        // A poison pill that the test has inserted on purpose has no request.
-        let attempts = self.producers.attempts().iter().filter(|it| it.partition == logs[log].partition);
+        // A poison pill that the test has inserted on purpose has no request, or one of klamm's.
+        let attempts = self.producers.attempts().iter().filter(|attempt| {
+            attempt.partition == logs[log].partition
+                && &*attempt.client != KLAMM_CLIENT
+                && self.is_in_test(attempt.sent)
+        });
         let sent = attempts.flat_map(|attempt| &attempt.appended);
         let is_received = |id: &&EntryId| read.delivered.get(*id).is_some_and(|it| self.is_in_test(it.last));
         let mut received = sent.filter(is_received).take(MAX_DECODED).map(|id| &logs[*id]);

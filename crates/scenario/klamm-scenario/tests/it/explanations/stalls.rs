@@ -126,8 +126,10 @@ pub(super) fn check(rng: &mut Rng, verdicts: &mut Verdicts) {
         && !facts.iter().any(Fact::is_cause)
     {
         let mut kept = play.fork();
-        // An open transaction that is also named would hide the quota's effect.
-        if facts.iter().any(|fact| matches!(fact, Fact::TransactionTimesOut { .. })) {
+        // An open transaction that is also named would hide the quota's effect. So would one with
+        // the group's offsets, from the rebalance on that follows a silent member's expiry.
+        let is_named = facts.iter().any(|fact| matches!(fact, Fact::TransactionTimesOut { .. }));
+        if is_named || (is_killed && play.script.contains("send-offset")) {
             kept.run("transaction tx commit");
         }
         let mut raised = kept.fork();

@@ -119,7 +119,7 @@ fn records_that_are_due_are_removed() {
 #[test]
 fn stalled_groups_have_reasons_that_have_an_effect() {
     let required = ["a stalled group has a reason", "a silent member is gone", "raising a named quota helps"];
-    run(0..60, &[630, 845, 923, 750_392, 770_235], &required, stalls::check);
+    run(0..60, &[630, 845, 923, 750_392, 770_235, 2_004_452], &required, stalls::check);
 }
 
 #[test]

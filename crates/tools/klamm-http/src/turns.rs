@@ -91,7 +91,8 @@ impl Turns {
         }
         let mut result = Ok(());
         while running.tests.iter().any(|(own, _)| *own == id) {
-            result = result.and(end());
+            let ended = end();
+            result = result.and(ended);
             running.tests.pop();
             running.changes += 1;
         }

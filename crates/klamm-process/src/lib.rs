@@ -128,8 +128,8 @@ pub mod security {
 pub mod state {
     pub use klamm_types::StrBytes;
     pub use klamm_types::state::{
-        GroupStatus, GroupView, LeaderRecoveryState, LogRecord, NodeRole, NodeState, NodeStatus,
-        PartitionStatus, RecordHeader, ReplicaStatus,
+        DecodedRecord, GroupStatus, GroupView, LeaderRecoveryState, LogRecord, NodeRole, NodeState,
+        NodeStatus, PartitionStatus, RecordHeader, ReplicaStatus,
     };
 
     pub use crate::world::World;

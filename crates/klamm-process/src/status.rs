@@ -1,10 +1,9 @@
 //! Reads the status types from the control API's responses.
 
 use klamm_types::StrBytes;
-use klamm_types::state::DecodedRecord;
 use klamm_types::state::{
-    GroupState, GroupStatus, GroupType, GroupView, LeaderRecoveryState, LogRecord, NodeRole, NodeState,
-    NodeStatus, PartitionStatus, RecordHeader, ReplicaStatus,
+    DecodedRecord, GroupState, GroupStatus, GroupType, GroupView, LeaderRecoveryState, LogRecord, NodeRole,
+    NodeState, NodeStatus, PartitionStatus, RecordHeader, ReplicaStatus,
 };
 use tinyjson::JsonValue;
 

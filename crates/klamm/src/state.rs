@@ -7,8 +7,8 @@ use klamm_common::Timestamp;
 use klamm_server::Server;
 pub use klamm_types::StrBytes;
 pub use klamm_types::state::{
-    GroupStatus, GroupView, LeaderRecoveryState, LogRecord, NodeRole, NodeState, NodeStatus, PartitionStatus,
-    RecordHeader, ReplicaStatus,
+    DecodedRecord, GroupStatus, GroupView, LeaderRecoveryState, LogRecord, NodeRole, NodeState, NodeStatus,
+    PartitionStatus, RecordHeader, ReplicaStatus,
 };
 use klamm_world::World as Engine;
 pub use klamm_world::{

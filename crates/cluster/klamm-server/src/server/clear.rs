@@ -70,7 +70,8 @@ impl Server {
             }
         }
         if is_only_compacted {
-            result = result.and(set_topic_config(driver, topic, CLEANUP_POLICY, policy.as_deref()).await);
+            let reverted = set_topic_config(driver, topic, CLEANUP_POLICY, policy.as_deref()).await;
+            result = result.and(reverted);
         }
         result
     }

@@ -120,7 +120,10 @@ impl FromStr for Cursor {
             serde_json::from_str(text).map_err(|_| invalid)?;
         let topic_id = Uuid::parse_str(topic_id).map_err(|_| invalid)?;
         let cursor = Self { started, topic_id, offsets, records, bytes, latest, has_expired };
-        (started <= EPOCH.elapsed() && cursor.latest.len() <= SHOWN_RECORDS).then_some(cursor).ok_or(invalid)
+        let is_plausible = started <= EPOCH.elapsed()
+            && cursor.latest.len() <= SHOWN_RECORDS
+            && cursor.offsets.iter().all(|offset| *offset >= 0);
+        is_plausible.then_some(cursor).ok_or(invalid)
     }
 }
 

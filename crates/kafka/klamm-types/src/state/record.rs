@@ -26,15 +26,16 @@ pub struct LogRecord {
     /// The headers, in order, including duplicates.
     pub headers: Vec<RecordHeader>,
     /// The key and the value as the Schema Registry has decoded them, if one has a schema id.
-    #[doc(hidden)]
+    /// [`Self::decoded_value`] is more convenient.
     pub decoded: Option<Box<DecodedRecord>>,
 }
 
-/// For a key and a value with a schema id, their JSON, or the reason that they cannot be decoded.
-#[doc(hidden)]
+/// The parts of a record that have a schema id.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DecodedRecord {
+    /// The key's JSON, or the reason that it cannot be decoded.
     pub key: Option<Result<String, String>>,
+    /// The value's JSON, or the reason that it cannot be decoded.
     pub value: Option<Result<String, String>>,
 }
 

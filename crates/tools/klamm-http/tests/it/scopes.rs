@@ -114,3 +114,16 @@ fn test_continues_after_a_reset() {
     begin(at, None);
     assert_eq!(visible(at), [0; 0]);
 }
+
+#[test]
+fn cursor_that_was_changed_is_rejected() {
+    let (control, _server) = open_with(settings());
+    let at = control.address();
+    produce(at, 1);
+    let page = post(at, "/v1/topics/t/poll", &json!({ "count": 1 }));
+    let cursor = page["cursor"].as_str().unwrap();
+    for changed in [cursor.replace("[1,0]", "[-9223372036854775808,0]"), cursor[1..].to_owned()] {
+        let body = json!({ "count": 1, "cursor": changed }).to_string();
+        assert_eq!(request_json(at, "POST /v1/topics/t/poll", &body).0, 400, "{changed}");
+    }
+}

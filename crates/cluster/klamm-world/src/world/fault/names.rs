@@ -51,7 +51,7 @@ impl World {
             (awaited.group, "groups", groups),
             (awaited.transactional_id, "transactional ids", transactional_ids),
         ] {
-            if filter.is_some_and(|filter| !seen.contains(&filter)) {
+            if !seen.is_empty() && filter.is_some_and(|filter| !seen.contains(&filter)) {
                 lists.push(list_known(label, seen.into_iter()));
             }
         }

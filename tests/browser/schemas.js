@@ -208,7 +208,7 @@ async function produce_form(page) {
   await dialog.locator("[name=key]").fill(`"o-2"`);
   await dialog.locator("[name=value]").fill(`{"id": 3, "item": "ink", "status": "LOST"}`);
   await button(page, "Produce").click();
-  await dialog.getByRole("alert").getByText(/version 1 of orders-value.*status/).waitFor();
+  await dialog.getByRole("alert").getByText(/schema \d+ of orders-value.*status/).waitFor();
   await check(page, "produce");
   await dialog.locator("[name=value]").fill(BOOK_JSON);
   await button(page, "Produce").click();

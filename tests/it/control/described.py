@@ -20,7 +20,7 @@ CHECKS = [
 # slow, and a followed trace never ends. Disconnecting is valid client behavior.
 TIMEOUT_S = 2
 MAY_WAIT = {"steps", "injectFault", "advanceClock", "trace", "timeline", "requests", "waitUntilFired"}
-MAY_WAIT |= {"waitForRecords", "waitUntilConsuming", "waitUntilCaughtUp"}
+MAY_WAIT |= {"waitForRecords", "waitUntilConsuming", "waitUntilCaughtUp", "pollRecords", "beginTest"}
 
 
 # Thousands of partitions would only slow the test down.
@@ -42,7 +42,7 @@ BEFORE = {
     "recording": ["/v1/recording", "/v1/recording/end"],
 }
 NAMES = {"topic": "orders", "partition": 0, "node": 1, "group": "billing", "metric": "LeaderCount", "fault": 0}
-NAMES |= {"subject": "orders-value", "transactional_id": "payments"}
+NAMES |= {"subject": "orders-value", "transactional_id": "payments", "test": 0}
 # Valid queries for operations whose parameters must be consistent.
 QUERIES = {"why": {"partition": "orders-0"}, "exploration": {"faults": "all"}, "findings": {}}
 QUERIES |= {name: {} for name in ["topicSummaries", "groupSummaries", "partitions", "groupLag", "subjects"]}
@@ -51,6 +51,8 @@ QUERIES |= {"waitForRecords": {"count": 2}, "waitUntilConsuming": {"topic": "ord
 # Valid bodies for operations whose fields have a syntax of their own.
 BODIES = {"explore": {}, "replayFault": {"token": "rebalance@OffsetCommit:billing-1:billing:orders:0:2"}}
 BODIES |= {"searchRecords": {"contains": "a"}, "produceRecord": {"value": "c"}, "resetOffsets": {"to": "earliest"}}
+BODIES |= {"produce": {"records": [{"value": "c"}]}, "pollRecords": {"count": 2}, "clearTopics": {}}
+BODIES |= {"beginTest": {"name": "a", "timeout": "1ms"}, "registerSchema": {"schema": '"string"'}}
 BODIES["alterTopicConfigs"] = {"configs": {"retention.ms": "60000"}}
 
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, NodeId, WaitReason};
-use klamm_diagnosis::explain::{Explain as _, Fact, Question};
+use klamm_common::{ConnectionId, NodeId};
+use klamm_diagnosis::explain::{Explain as _, Explanation, Fact, Question, Reason};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{DeleteTopicsRequest, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, BatchBuilder, Request};
@@ -30,8 +30,8 @@ fn pause(cluster: &mut Cluster, node: NodeId) {
     }));
 }
 
-/// Sends a request to the leader, and returns the facts about its client three seconds later.
-fn facts_after(cluster: &mut Cluster, api_key: ApiKey, api_version: i16, request: Request) -> Vec<Fact> {
+/// Sends a request to the leader, and returns the explanation of its client three seconds later.
+fn explain_after(cluster: &mut Cluster, api_key: ApiKey, api_version: i16, request: Request) -> Explanation {
     let (connection, broker) =
         (ConnectionId(1000 + cluster.world.history().connections().count() as u64), leader(cluster));
     cluster.input(Input::Connect { connection, broker, host: "127.0.0.1".into(), login: None });
@@ -47,16 +47,16 @@ fn facts_after(cluster: &mut Cluster, api_key: ApiKey, api_version: i16, request
     };
     cluster.input(Input::Request(request));
     cluster.run(Duration::from_secs(3));
-    cluster.world.why(&Question::Client("c".into())).unwrap().facts().cloned().collect()
+    cluster.world.why(&Question::Client("c".into())).unwrap()
 }
 
 #[track_caller]
-fn assert_waits_for_fault(facts: &[Fact], is_expected: fn(&WaitReason) -> bool) {
-    assert!(
-        facts.iter().any(|fact| matches!(fact, Fact::Waits { reason, .. } if is_expected(reason))),
-        "{facts:?}"
-    );
-    assert!(facts.iter().any(|fact| matches!(fact, Fact::Fault(_))), "{facts:?}");
+fn assert_waits_for_fault(explanation: &Explanation, expected: &str, condition: &str) {
+    let is_wait =
+        |reason: &&Reason| matches!(reason.fact, Some(Fact::Waits { reason, .. }) if reason == expected);
+    let wait = explanation.reasons.iter().find(is_wait);
+    assert!(wait.is_some_and(|wait| wait.sentence.contains(condition)), "{explanation}");
+    assert!(explanation.facts().any(|fact| matches!(fact, Fact::Fault { .. })), "{explanation}");
 }
 
 #[test]
@@ -67,8 +67,8 @@ fn write_waits_for_a_paused_follower() {
     let mut batch = BatchBuilder::new();
     batch.push(WALL, None, Some(b"a"), &[]);
     let request = produce_request("t", 0, batch.build().unwrap().to_bytes()).with_timeout_ms(30_000);
-    let facts = facts_after(&mut cluster, ApiKey::Produce, 9, request.into());
-    assert_waits_for_fault(&facts, |reason| matches!(reason, WaitReason::Replication { offset: 1, .. }));
+    let explanation = explain_after(&mut cluster, ApiKey::Produce, 9, request.into());
+    assert_waits_for_fault(&explanation, "replication", "t-0 to reach 1");
 }
 
 #[test]
@@ -79,9 +79,9 @@ fn dropped_request_is_no_reason_once_its_client_has_succeeded_on_a_new_connectio
     let mut batch = BatchBuilder::new();
     batch.push(WALL, None, Some(b"a"), &[]);
     let request = produce_request("t", 0, batch.build().unwrap().to_bytes());
-    let facts = facts_after(&mut cluster, ApiKey::Produce, 9, request.clone().into());
-    assert!(facts.contains(&Fact::Fault(FaultId(0))), "{facts:?}");
-    assert_eq!(facts_after(&mut cluster, ApiKey::Produce, 9, request.into()), []);
+    let explanation = explain_after(&mut cluster, ApiKey::Produce, 9, request.clone().into());
+    assert!(explanation.facts().any(|fact| *fact == Fact::Fault { fault: 0 }), "{explanation}");
+    assert_eq!(explain_after(&mut cluster, ApiKey::Produce, 9, request.into()).facts().next(), None);
 }
 
 #[test]
@@ -91,9 +91,9 @@ fn forwarded_request_waits_for_a_paused_controller_until_it_times_out() {
         let controller = cluster.world.active_controller().unwrap();
         pause(&mut cluster, controller);
         let request = DeleteTopicsRequest::default().with_topic_names(vec![TopicName("u".into())]);
-        let facts =
-            facts_after(&mut cluster, ApiKey::DeleteTopics, 5, request.with_timeout_ms(timeout_ms).into());
-        assert_waits_for_fault(&facts, |reason| *reason == WaitReason::Controller(ApiKey::DeleteTopics));
+        let explanation =
+            explain_after(&mut cluster, ApiKey::DeleteTopics, 5, request.with_timeout_ms(timeout_ms).into());
+        assert_waits_for_fault(&explanation, "controller", "its DeleteTopics request");
     }
 }
 
@@ -111,8 +111,8 @@ fn fetch_min_bytes_is_named_only_if_it_holds_back_a_record() {
             .with_max_bytes(1 << 20)
             .with_session_epoch(-1)
             .with_topics(vec![topic]);
-        let facts = facts_after(&mut cluster, ApiKey::Fetch, 11, request.into());
+        let explanation = explain_after(&mut cluster, ApiKey::Fetch, 11, request.into());
         let expected = Fact::BelowMinBytes { client_id: "c".into(), min_bytes: 10_000 };
-        assert_eq!(facts.contains(&expected), is_named, "{facts:?}");
+        assert_eq!(explanation.facts().any(|fact| *fact == expected), is_named, "{explanation}");
     }
 }

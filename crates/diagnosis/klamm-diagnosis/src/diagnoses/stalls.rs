@@ -28,7 +28,7 @@ const fn is_obstacle(reason: &Reason) -> bool {
         Some(Fact::NotFetching { .. } | Fact::SilentMember { .. } | Fact::Evicted { .. }) => false,
         Some(Fact::Unowned { .. } | Fact::BelowMinBytes { .. }) => false,
         // The account lists the faults anyway.
-        Some(Fact::Fault(_)) => false,
+        Some(Fact::Fault { .. }) => false,
         Some(Fact::Rejected { api, error, .. }) => !is_routine(*api, *error),
         Some(fact) => fact.is_trouble(),
         None => false,
@@ -60,7 +60,7 @@ fn cause_of(reason: &Reason) -> Option<Cause> {
             Cause::RequestFailed { api: format!("{api:?}"), error: Some(error.name().to_owned()) }
         }
         Fact::NoResponse { api, .. } => Cause::RequestFailed { api: format!("{api:?}"), error: None },
-        Fact::Redirected { broker, .. } => Cause::FetchRedirected { broker: broker.0 },
+        Fact::Redirected { broker, .. } => Cause::FetchRedirected { broker: *broker },
         Fact::QuotaExceeded { .. } => Cause::FetchThrottled,
         _ => return None,
     })
@@ -131,7 +131,7 @@ impl Case<'_> {
 
     fn replace_cause(&self, finding: &mut Finding, reasons: &[Reason]) {
         let fault = reasons.iter().find_map(|reason| match reason.fact {
-            Some(Fact::Fault(id)) => Some(FaultRef::Injected(id.0)),
+            Some(Fact::Fault { fault }) => Some(FaultRef::Injected(fault)),
             _ => None,
         });
         finding.cause = Some(shorten(reasons).join(" "));

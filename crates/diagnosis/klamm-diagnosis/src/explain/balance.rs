@@ -4,7 +4,7 @@ use klamm_common::trace::phrases::{count, seconds};
 use klamm_common::{NodeId, TopicIdPartition, TopicPartition, is_internal_topic};
 use klamm_sorted::SortedMap;
 
-use super::{Explainer, Fact};
+use super::{Explainer, Fact, as_ms};
 use crate::summary::describe_leaders;
 
 /// The partitions of one broker, without those of internal topics.
@@ -105,7 +105,7 @@ impl Explainer<'_> {
         let after = self.world.time_until(active, next);
         let moved = controller.rebalanced_partitions();
         let movable = displaced.iter().filter(|partition| moved.contains(&partition.key));
-        let partitions = Vec::from_iter(movable.map(|partition| partition.name.clone()));
+        let partitions = Vec::from_iter(movable.map(|partition| partition.name.to_string()));
         let check = format!(
             "The controller's next check for preferred leaders is in {} (leader.imbalance.check.interval.seconds)",
             seconds(after)
@@ -117,7 +117,7 @@ impl Explainer<'_> {
                 "{check}. With the current ISRs, it can move {} back.",
                 count(partitions.len(), "partition")
             );
-            self.add_fact(Fact::PreferredElection { partitions, after }, sentence);
+            self.add_fact(Fact::PreferredElection { partitions, in_ms: as_ms(after) }, sentence);
         }
         Some(())
     }

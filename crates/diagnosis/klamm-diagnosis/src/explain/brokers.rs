@@ -35,7 +35,10 @@ impl<'a> Explainer<'a> {
             NodeState::Down => self.explain_process(broker),
             _ if self.is_stopping(broker) => {
                 self.explain_process(broker);
-                self.add_fact(Fact::NodeDown(broker), format!("Broker {broker} is in controlled shutdown."));
+                self.add_fact(
+                    Fact::NodeDown { node: broker.0 },
+                    format!("Broker {broker} is in controlled shutdown."),
+                );
             }
             NodeState::Paused => {
                 self.explain_process(broker);
@@ -106,7 +109,7 @@ impl<'a> Explainer<'a> {
             None => self.add(format!("{} {broker} is not running.", self.role(broker))),
             stopped => self.add_event(stopped),
         }
-        self.state_fact(Fact::NodeDown(broker));
+        self.state_fact(Fact::NodeDown { node: broker.0 });
         if let Some(host) =
             self.world.settings().combined.broker_of(broker).filter(|host| !self.world.is_up(*host))
         {

@@ -65,7 +65,7 @@ impl<'a> Explainer<'a> {
             return self.name_fault(id);
         }
         self.add_event(firing);
-        self.state_fact(Fact::Fault(id));
+        self.state_fact(Fact::Fault { fault: id.0 });
     }
 
     /// Returns the faults that have ever fired at these requests, including those for finding the

@@ -72,13 +72,12 @@ impl Explainer<'_> {
                 self.explain_corruption(at, leader, offset);
             }
             _ if read_committed && last_stable_offset < high_watermark && is_beyond(last_stable_offset) => {
-                self.add_with_event(
+                self.add_block(
                     format!(
                         "A consumer with isolation.level=read_committed {predicate} below the last stable offset, which is {last_stable_offset}."
                     ),
                     self.last_of(EventKind::LastStableOffsetMoved, at),
                 );
-                self.state_fact(Fact::Blocked);
                 self.open_transaction(at, facts);
             }
             _ if is_beyond(high_watermark) => {

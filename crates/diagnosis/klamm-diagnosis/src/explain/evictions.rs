@@ -34,7 +34,7 @@ impl<'a> Explainer<'a> {
             times => format!("a member {times} times, starting {since}"),
         };
         self.add_fact(
-            Fact::Evicted { group: group.clone(), times: evictions.len() },
+            Fact::Evicted { group: group.to_string(), times: evictions.len() },
             format!(
                 "Group {group} has not committed the last records of {}, and has lost {losses}.",
                 List(&Vec::from_iter(&uncommitted))

@@ -66,7 +66,7 @@ impl<'a> Explainer<'a> {
         let delay = self.world.broker(broker)?.throttle_delay(at, replica, now)?;
         let (role, span) = (if broker == replica { "follower" } else { "leader" }, now.since(delay.first));
         self.add_fact(
-            Fact::ReplicaThrottled { replica, broker },
+            Fact::ReplicaThrottled { replica: replica.0, broker: broker.0 },
             format!(
                 "Replica {replica} is throttled: {role}.replication.throttled.rate is {} bytes per second on \
              broker {broker}, and has delayed its fetches of {at} for {}.",

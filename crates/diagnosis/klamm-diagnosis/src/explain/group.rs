@@ -12,7 +12,7 @@ use klamm_wire::{ApiKey, StrBytes};
 use super::clients::ClientRequests;
 use super::coordinator::{Coordinated, Coordinator};
 use super::requests::MIN_STALL;
-use super::{Explainer, Fact};
+use super::{Explainer, Fact, as_ms};
 
 /// The requests that the members of a group send to its coordinator.
 const GROUP_APIS: [ApiKey; 8] = [
@@ -158,7 +158,7 @@ impl<'a> Explainer<'a> {
                     let is_gone = history_of(id).is_some_and(|member| member.disconnected.is_some());
                     if (has_missed_heartbeat || is_gone) && left.is_none_or(|left| after < left) {
                         self.add_fact(
-                            Fact::MemberRemoved { member: id.clone(), after },
+                            Fact::MemberRemoved { member: id.to_string(), in_ms: as_ms(after) },
                             format!("The session of member {id} expires in {}, unless it sends a heartbeat (session.timeout.ms is {}).", seconds(after), seconds(timeout)),
                         );
                     }
@@ -203,7 +203,7 @@ impl<'a> Explainer<'a> {
         }
         if let Some(within) = left {
             self.add_fact(
-                Fact::RebalanceProceeds { within },
+                Fact::RebalanceProceeds { in_ms: as_ms(within) },
                 format!("The group waits at most another {}.", seconds(within)),
             );
         }
@@ -221,7 +221,7 @@ impl<'a> Explainer<'a> {
             self.add(format!("Member {id} must first revoke {}.{limit}", List(&revoking)));
             let timeout = Duration::from_millis(member.rebalance_timeout_ms.unsigned_abs().into());
             if left.is_some_and(|left| timeout.saturating_sub(left) >= MIN_STALL) {
-                self.state_fact(Fact::RevocationOverdue { member: id.clone() });
+                self.state_fact(Fact::RevocationOverdue { member: id.to_string() });
             }
             return;
         }

@@ -6,7 +6,7 @@ use klamm_broker::{FollowerReasons, LeaderReasons};
 use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventKind, NodeId, TopicPartition};
 
-use super::{Explainer, Fact, ago, replicas_are};
+use super::{Explainer, Fact, ago, as_ms, replicas_are};
 
 /// The lag from which a follower counts as blocking the high watermark.
 pub(super) const MIN_BLOCKING_LAG: Duration = Duration::from_secs(1);
@@ -35,7 +35,7 @@ impl Explainer<'_> {
                 moved,
             );
         } else if facts.is_high_watermark_stalled {
-            self.add_with_event(
+            self.add_block(
                 format!(
                     "The high watermark of {at} is stuck at {high_watermark}, because only {} in the \
                      ISR and min.insync.replicas is {}. Kafka 3.6 and earlier do not have this rule.",
@@ -44,7 +44,6 @@ impl Explainer<'_> {
                 ),
                 self.last_of(EventKind::IsrChanged, at),
             );
-            self.state_fact(Fact::Blocked);
             self.explain_missing_replicas(at, leader, &facts);
         } else {
             self.explain_slowest_followers(at, leader, &facts);
@@ -130,7 +129,7 @@ impl Explainer<'_> {
         }
         if let Some(behind) = follower.behind_for {
             self.add_fact(
-                Fact::Lagging { replica: id, behind_for: behind },
+                Fact::Lagging { replica: id.0, for_ms: as_ms(behind) },
                 format!("Replica {id} was last caught up {}.", ago(behind)),
             );
         }
@@ -142,11 +141,11 @@ impl Explainer<'_> {
         let Some(leaves_at) = follower.leaves_at else { return };
         let after = self.world.time_until(leader, leaves_at);
         let is_fenced_first = self.facts().any(
-            |fact| matches!(fact, Fact::Fenced { broker, after: own } if *broker == id && *own <= after),
+            |fact| matches!(fact, Fact::Fenced { broker, in_ms } if *broker == id.0 && *in_ms <= as_ms(after)),
         );
         if !is_fenced_first {
             self.add_fact(
-                Fact::LeavesIsr { replica: id, after },
+                Fact::LeavesIsr { replica: id.0, in_ms: as_ms(after) },
                 format!(
                     "Unless replica {id} catches up, it exceeds replica.lag.time.max.ms ({}) at the leader's \
                      check in {}. That check proposes an ISR without such a follower.",

@@ -66,7 +66,7 @@ impl Explainer<'_> {
             };
             if !may_have_offset && facts.log_start < fetch.offset && fetch.offset == facts.high_watermark {
                 return self.add_fact(
-                    Fact::StartedAtEnd { client_id: client.id.clone(), partition: at.clone() },
+                    Fact::StartedAtEnd { client_id: client.id.to_string(), partition: at.to_string() },
                     format!(
                         "Client {} has received no record, because it started at offset {} of {at}, after all of its \
                          records. A consumer does that after a seek, or with auto.offset.reset=latest.",
@@ -92,7 +92,7 @@ impl Explainer<'_> {
             client.id,
             aborted.first()?.offset
         );
-        self.add_fact(Fact::OnlyAborted { partition: at.clone() }, sentence);
+        self.add_fact(Fact::OnlyAborted { partition: at.to_string() }, sentence);
         Some(())
     }
 
@@ -113,7 +113,7 @@ impl Explainer<'_> {
         }
         if partitions > 0 {
             self.add_fact(
-                Fact::Unassigned { member: id.clone() },
+                Fact::Unassigned { member: id.to_string() },
                 format!(
                     "Member {id} owns no partition. Group {group} has {} for {}, and has assigned {} to {} {}.",
                     count(details.view.members.len(), "member"),

@@ -5,7 +5,6 @@ use klamm_common::trace::EventDetail;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind, is_internal_topic};
 use klamm_wire::ApiKey;
 
-use super::Fact;
 use super::partition_change::describe_basis;
 use super::{Explainer, capitalize};
 
@@ -24,8 +23,7 @@ impl Explainer<'_> {
                 self.explain_session(leader);
             }
             None => {
-                self.add_with_event(format!("{at} has no leader."), elected);
-                self.state_fact(Fact::Blocked);
+                self.add_block(format!("{at} has no leader."), elected);
                 self.explain_no_leader(at);
             }
         }

@@ -11,7 +11,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::coordinator::Coordinator;
 use super::requests::MIN_STALL;
-use super::{Explainer, Fact};
+use super::{Explainer, Fact, as_ms};
 use klamm_history::wait::partitions_of;
 use klamm_history::{Member, MemberKey, Reader};
 
@@ -84,7 +84,7 @@ impl Explainer<'_> {
                     "It is still a member, but has not fetched for {}, as a consumer does that is paused or does not poll.",
                     seconds(pause)
                 );
-                self.add_fact(Fact::NotFetching { member: id.clone() }, sentence);
+                self.add_fact(Fact::NotFetching { member: id.to_string() }, sentence);
             } else {
                 self.describe_last_requests(&client);
             }
@@ -100,7 +100,7 @@ impl Explainer<'_> {
             return false;
         };
         self.add_fact(
-            Fact::SilentMember { member: id.clone() },
+            Fact::SilentMember { member: id.to_string() },
             format!("Member {id} has sent no request since the cluster started, but still owns {partition}, which is unread from offset {offset}."),
         );
         self.explain_freeze("Its session does not expire");
@@ -120,7 +120,7 @@ impl Explainer<'_> {
                         "{at} has unread records, but group {group} has assigned it to no member. A group's leader \
                          notices a new partition only at its next metadata refresh (metadata.max.age.ms)."
                     );
-                    return self.add_fact(Fact::Unowned { partition: at }, sentence);
+                    return self.add_fact(Fact::Unowned { partition: at.to_string() }, sentence);
                 }
             }
         }
@@ -171,7 +171,7 @@ impl Explainer<'_> {
         }
         let kind = if member.is_static { "Static member" } else { "Member" };
         self.add_fact(
-            Fact::SilentMember { member: id.clone() },
+            Fact::SilentMember { member: id.to_string() },
             format!(
                 "{kind} {id} has sent its coordinator no request for {}, but still owns the unfinished records of {}.",
                 seconds(silence),
@@ -184,7 +184,7 @@ impl Explainer<'_> {
             self.explain_freeze("Its session does not expire");
         }
         if let Some(after) = after {
-            self.add_fact(Fact::MemberRemoved { member: id.clone(), after }, format!(
+            self.add_fact(Fact::MemberRemoved { member: id.to_string(), in_ms: as_ms(after) }, format!(
                 "Unless it returns, it keeps them until its session expires in {} (its session timeout is {}).",
                 seconds(after),
                 seconds(timeout)

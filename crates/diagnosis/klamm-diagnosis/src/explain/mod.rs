@@ -239,7 +239,7 @@ impl<'a> Explainer<'a> {
         // Remove duplicates, which occur when the same sentence applies to two replicas.
         let mut reasons: Vec<Reason> = Vec::new();
         for reason in self.reasons {
-            let names_fault = matches!(reason.fact, Some(Fact::Fault(_)));
+            let names_fault = matches!(reason.fact, Some(Fact::Fault { .. }));
             let repeats = |existing: &Reason| {
                 existing.sentence == reason.sentence || (names_fault && existing.fact == reason.fact)
             };
@@ -323,6 +323,10 @@ pub(crate) fn clause(world: &World, event: &TraceEvent) -> String {
 
 fn without(ids: &[NodeId], excluded: &[NodeId]) -> Vec<NodeId> {
     ids.iter().copied().filter(|id| !excluded.contains(id)).collect()
+}
+
+fn as_ms(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Formats a duration as `9.5 s ago` or `just now`.

@@ -5,7 +5,7 @@ use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventKind, LegacyBehavior, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_controller::Candidate;
 
-use super::{Explainer, Fact, capitalize, replicas_are};
+use super::{Explainer, Fact, as_ms, capitalize, replicas_are};
 use klamm_world::PartitionStatus;
 use klamm_world::fault::Fault;
 
@@ -152,7 +152,7 @@ impl<'a> Explainer<'a> {
                 self.explain_freeze("The controller runs no periodic election");
             }
             Some(after) => self.add_fact(
-                Fact::UncleanElection { after },
+                Fact::UncleanElection { in_ms: as_ms(after) },
                 format!(
                     "{enabled} The controller's next periodic check for unclean elections is in {}.",
                     seconds(after)
@@ -182,7 +182,7 @@ impl<'a> Explainer<'a> {
                 format!("Broker {id} restarted after an unclean shutdown, which excludes it from the ELR."),
                 stop,
             );
-            self.state_fact(Fact::UncleanShutdown(id));
+            self.state_fact(Fact::UncleanShutdown { broker: id.0 });
         }
     }
 

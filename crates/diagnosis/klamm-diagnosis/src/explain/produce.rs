@@ -6,7 +6,7 @@ use klamm_common::{EventKind, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode};
 
 use super::clients::ClientRequests;
-use super::{Explainer, Fact, replicas_are};
+use super::{Explainer, Fact, as_ms, replicas_are};
 
 impl Explainer<'_> {
     pub(super) fn produce(&mut self, at: &TopicPartition) -> Option<()> {
@@ -70,7 +70,7 @@ impl Explainer<'_> {
             };
             let after = self.world.time_until(leader, first);
             self.add_fact(
-                Fact::ProduceTimesOut { after },
+                Fact::ProduceTimesOut { in_ms: as_ms(after) },
                 format!(
                     "{count} {produces} for the high watermark of {at} to pass the written records. If it does \
                      not, {each} times out with REQUEST_TIMED_OUT in {}.",

@@ -122,7 +122,7 @@ impl Explainer<'_> {
         for (id, log) in &status.logs {
             let is_deposed = status.leader != Some(*id) && log.leader_epoch < status.leader_epoch;
             if is_deposed && self.leader_reasons(at, *id).is_some() {
-                self.add_fact(Fact::StaleLeader { broker: *id, partition: at.clone() }, format!(
+                self.add_fact(Fact::StaleLeader { broker: id.0, partition: at.to_string() }, format!(
                     "Broker {id} still considers itself the leader of {at} in leader epoch {}, because it has not \
                      applied the metadata of epoch {}.",
                     log.leader_epoch, status.leader_epoch

@@ -5,7 +5,7 @@ use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
 use super::routes::Route;
-use super::{Explainer, Fact};
+use super::{Explainer, Fact, as_ms};
 
 const fn quorum_fetch(voter: NodeId, leader: NodeId) -> Route<'static> {
     Route { api: ApiKey::Fetch, from: voter, to: leader, partition: None }
@@ -97,7 +97,7 @@ impl Explainer<'_> {
         let controller = self.world.controller(active)?;
         let after = self.world.time_until(active, controller.fences_at(broker)?);
         self.add_fact(
-            Fact::Fenced { broker, after },
+            Fact::Fenced { broker: broker.0, in_ms: as_ms(after) },
             format!(
                 "The session of broker {broker} expires in {}, unless a heartbeat arrives first (broker.session.timeout.ms is {}). \
                  The controller fences a broker without a session, which takes it out of the ISR.",

@@ -103,7 +103,7 @@ impl Explainer<'_> {
     ) -> Option<()> {
         let WaitReason::Rejected { api, error } = setback.reason else { return None };
         let broker = client.connections.get(&id)?.broker;
-        let is_same = |fact: &Fact| matches!(fact, Fact::Rejected { client_id, api: own, error: code, .. } if (client_id, *own, *code) == (client.id, api, error));
+        let is_same = |fact: &Fact| matches!(fact, Fact::Rejected { client_id, api: own, error: code, .. } if (client_id.as_str(), *own, *code) == (&**client.id, api, error));
         let has_ended =
             client.has_moved_past(broker, api, setback) && !self.has_failed_partition(client, id, api);
         if has_ended || self.facts().any(is_same) {
@@ -119,7 +119,7 @@ impl Explainer<'_> {
             .as_ref()
             .map(|rejection| format!(": {}", describe_rejection(self.world, rejection)));
         self.add_fact(
-            Fact::Rejected { client_id: client.id.clone(), api, error, requests: setback.requests },
+            Fact::Rejected { client_id: client.id.to_string(), api, error, requests: setback.requests },
             format!(
                 "Broker {broker} returned {} for the last {requests}{}.",
                 error.name(),

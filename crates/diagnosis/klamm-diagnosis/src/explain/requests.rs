@@ -94,8 +94,11 @@ impl Explainer<'_> {
             client.id,
             ago(now.since(sent))
         );
-        self.add_new_fact(Fact::NoResponse { client_id: client.id.clone(), api, broker }, sentence)
-            .then_some(())?;
+        self.add_new_fact(
+            Fact::NoResponse { client_id: client.id.to_string(), api, broker: broker.0 },
+            sentence,
+        )
+        .then_some(())?;
         self.explain_wait(client, id, connection);
         self.name_faults_of(client, broker, api, Some(sent));
         self.explain_backlog(broker);
@@ -121,7 +124,11 @@ impl Explainer<'_> {
                     "Broker {} has sent client {} to its preferred read replica of {at}, broker {replica}, which does not serve it.",
                     fetch.broker, client.id
                 );
-                let fact = Fact::Redirected { client_id: client.id.clone(), partition: at, broker: replica };
+                let fact = Fact::Redirected {
+                    client_id: client.id.to_string(),
+                    partition: at.to_string(),
+                    broker: replica.0,
+                };
                 self.add_fact(fact, sentence);
                 return self.reasons.extend(obstacles);
             }

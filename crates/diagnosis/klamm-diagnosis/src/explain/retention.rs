@@ -8,7 +8,7 @@ use klamm_common::{EventKind, NodeId, TopicPartition};
 use klamm_log::SegmentOutlook;
 use klamm_sorted::SortedSet;
 
-use super::{Explainer, Fact, ago};
+use super::{Explainer, Fact, ago, as_ms};
 
 /// The number of later records that are searched for a record's key.
 const MAX_SEARCHED: usize = 10_000;
@@ -123,7 +123,7 @@ impl Explainer<'_> {
                 format!("with the first record that is written in {} or later", span(after))
             };
             self.add_fact(
-                Fact::SegmentRolls { after },
+                Fact::SegmentRolls { in_ms: as_ms(after) },
                 format!(
                     "The segment rolls {when} ({key} is {}), or when it reaches segment.bytes ({}).",
                     span(millis(config.max_segment_ms())),
@@ -203,7 +203,7 @@ impl Explainer<'_> {
         );
         if delay.is_zero() {
             self.add_fact(
-                Fact::SegmentDeleted { end: segment.end_offset, after },
+                Fact::SegmentDeleted { end: segment.end_offset, in_ms: as_ms(after) },
                 format!("The segment is due for deletion. {check}"),
             );
         } else {
@@ -356,7 +356,7 @@ impl Explainer<'_> {
             Some(range) if range.is_due && range.first_uncleanable_offset > range.first_dirty_offset => {
                 let after = self.next_run(broker, reasons.cleaner?)?;
                 self.add_fact(
-                    Fact::Compacted { end: needed + 1, after },
+                    Fact::Compacted { end: needed + 1, in_ms: as_ms(after) },
                     format!("A compaction is due, and the cleaner next looks for work in {} (log.cleaner.backoff.ms).", span(after)),
                 );
             }

@@ -145,7 +145,7 @@ impl Explainer<'_> {
     pub(super) fn explain_freeze(&mut self, subject: &str) -> bool {
         let Some(fault) = self.world.freeze() else { return false };
         self.add_fact(
-            Fact::Fault(fault),
+            Fact::Fault { fault: fault.0 },
             format!("{subject} while the cluster is frozen. The step `heal` ends that."),
         );
         true
@@ -162,6 +162,6 @@ impl Explainer<'_> {
             (None, Some(spec)) => self.add(format!("Fault {id} was injected: {spec}.")),
             (None, None) => return,
         }
-        self.state_fact(Fact::Fault(id));
+        self.state_fact(Fact::Fault { fault: id.0 });
     }
 }

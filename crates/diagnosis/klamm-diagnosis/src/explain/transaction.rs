@@ -12,7 +12,7 @@ use klamm_wire::{ApiKey, StrBytes};
 use super::clients::ClientRequests;
 use super::coordinator::{Coordinated, Coordinator};
 use super::routes::Route;
-use super::{Explainer, Fact, ago};
+use super::{Explainer, Fact, ago, as_ms};
 
 /// The requests that every transactional producer sends to its coordinator.
 const PRODUCER_APIS: [ApiKey; 2] = [ApiKey::InitProducerId, ApiKey::EndTxn];
@@ -188,7 +188,7 @@ impl Explainer<'_> {
             let after = limit.saturating_sub(self.age(*broker, view));
             let interval =
                 self.world.broker(*broker).map(Broker::transaction_check_interval).unwrap_or_default();
-            self.add_fact(Fact::TransactionTimesOut { after }, format!(
+            self.add_fact(Fact::TransactionTimesOut { in_ms: as_ms(after) }, format!(
                 "Unless the producer commits or aborts it, it exceeds transaction.timeout.ms ({}) in {}. The \
                  coordinator (broker {broker}) checks every {} for such transactions, to abort them.",
                 seconds(limit),

@@ -9,7 +9,7 @@ use klamm_wire::StrBytes;
 
 use super::client::Client;
 use super::requests::MIN_LATENESS;
-use super::{Explainer, Fact, ago};
+use super::{Explainer, Fact, ago, as_ms};
 use klamm_history::{Connection, SentRequest, Setback, Wait};
 
 /// The number of requests in a row that must have waited for each other to count as a queue.
@@ -63,7 +63,7 @@ impl Explainer<'_> {
             connection.broker,
             seconds(each)
         );
-        self.add_new_fact(Fact::Queued { client_id: client.id.clone() }, sentence);
+        self.add_new_fact(Fact::Queued { client_id: client.id.to_string() }, sentence);
         self.name_faults_of(client, connection.broker, finished[0].api, None);
         if let Some(WaitReason::Replication { partition, .. }) = wait {
             let facts = self.leader_reasons(partition, connection.broker)?;
@@ -79,7 +79,7 @@ impl Explainer<'_> {
 
     /// States a reason, and explains its blocker. Adds nothing if the wait is over.
     fn follow(&mut self, client: &Client<'_>, broker: NodeId, reason: &WaitReason) -> Option<()> {
-        let fact = Fact::Waits { client_id: client.id.clone(), reason: reason.clone() };
+        let fact = Fact::Waits { client_id: client.id.to_string(), reason: reason.name() };
         let (condition, blockers) = match reason {
             WaitReason::Replication { partition, offset } => {
                 if self.leader_reasons(partition, broker)?.high_watermark >= *offset {
@@ -163,7 +163,10 @@ impl Explainer<'_> {
                     client.id,
                     seconds(max_wait)
                 );
-                self.add_new_fact(Fact::BelowMinBytes { client_id: client.id.clone(), min_bytes }, sentence);
+                self.add_new_fact(
+                    Fact::BelowMinBytes { client_id: client.id.to_string(), min_bytes },
+                    sentence,
+                );
             }
         }
         Some(())
@@ -183,7 +186,7 @@ impl Explainer<'_> {
             seconds(setback.delay),
             ago(self.world.now().since(setback.first))
         );
-        self.add_new_fact(Fact::QuotaExceeded { client_id: client.id.clone(), quota }, sentence);
+        self.add_new_fact(Fact::QuotaExceeded { client_id: client.id.to_string(), quota }, sentence);
     }
 
     pub(super) fn explain_share_locks(
@@ -202,14 +205,14 @@ impl Explainer<'_> {
              group.share.partition.max.record.locks ({}), which counts from its oldest unfinished record at offset {}.",
             client.id, locks.next_offset, locks.limit, locks.start_offset
         );
-        self.add_new_fact(Fact::ShareLocksExhausted { partition: at.clone() }, sentence).then_some(())?;
+        self.add_new_fact(Fact::ShareLocksExhausted { partition: at.to_string() }, sentence).then_some(())?;
         for (member, records) in &locks.holders {
             let records = count(usize::try_from(*records).unwrap_or(0), "record");
             self.add(format!("Member {member} has acquired {records} without acknowledging any of them."));
         }
         let expiry = self.world.time_until(broker, locks.first_expiry?);
         self.add_fact(
-            Fact::LockExpires { after: expiry },
+            Fact::LockExpires { in_ms: as_ms(expiry) },
             format!("The first acquisition lock expires in {}, unless it is renewed.", seconds(expiry)),
         );
         Some(())

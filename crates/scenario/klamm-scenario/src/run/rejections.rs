@@ -54,11 +54,11 @@ impl<T: Backend> Runner<T> {
 /// Returns `true` if an explanation has the requests' reason. It gives only the latest reason for a
 /// client's API and error.
 fn is_stated(rejected: &RejectedRequests, all: &[RejectedRequests], facts: &[Fact]) -> bool {
-    let key = (&rejected.client_id, rejected.api, rejected.rejection.code);
+    let key = (&*rejected.client_id, rejected.api, rejected.rejection.code);
     let is_latest = all
         .iter()
-        .filter(|other| (&other.client_id, other.api, other.rejection.code) == key)
+        .filter(|other| (&*other.client_id, other.api, other.rejection.code) == key)
         .max_by_key(|other| other.last)
         == Some(rejected);
-    is_latest && facts.iter().any(|fact| matches!(fact, Fact::Rejected { client_id, api, error, .. } if (client_id, *api, *error) == key))
+    is_latest && facts.iter().any(|fact| matches!(fact, Fact::Rejected { client_id, api, error, .. } if (client_id.as_str(), *api, *error) == key))
 }

@@ -202,7 +202,7 @@ impl<T: Backend> Runner<T> {
 
 /// Returns `true` if equal facts are the same cause. Two permanent blocks can be unrelated.
 const fn has_identity(cause: &Fact) -> bool {
-    matches!(cause, Fact::Fault(_) | Fact::NodeDown(_))
+    matches!(cause, Fact::Fault { .. } | Fact::NodeDown { .. })
 }
 
 fn is_held_up(explanation: &Explanation) -> bool {

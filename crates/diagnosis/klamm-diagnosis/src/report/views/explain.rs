@@ -1,11 +1,9 @@
 //! Plain-English explanations of a cluster's state.
 
-use crate::explain::{Explanation, Question};
+use crate::explain::{Explanation, Fact, Question};
 use klamm_common::TopicPartition;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::report::views::fact::Fact;
 
 /// The aspect of a partition to explain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -65,7 +63,7 @@ impl From<Explanation> for Why {
         let sentences = explanation.reasons.into_iter().map(|reason| Sentence {
             text: reason.sentence,
             events: reason.events.iter().map(|event| event.0).collect(),
-            fact: reason.fact.map(Fact::from),
+            fact: reason.fact,
         });
         Self { sentences: sentences.collect() }
     }

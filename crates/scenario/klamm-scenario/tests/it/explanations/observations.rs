@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::Rng;
+use klamm_common::{NodeId, Rng};
 use klamm_diagnosis::explain::{Explanation, Fact, Question};
 use klamm_world::{FaultId, NodeState, World};
 
@@ -35,7 +35,8 @@ pub(super) fn check(play: &Play, bystanders: &[FaultId], verdicts: &mut Verdicts
         check_facts(play, &explanation, verdicts);
         // The question about the balance includes the topic of the bystanders.
         if *question != Question::Balance && explanation.facts().any(Fact::is_cause) {
-            let is_bystander = |fact: &Fact| matches!(fact, Fact::Fault(id) if bystanders.contains(id));
+            let is_bystander =
+                |fact: &Fact| matches!(fact, Fact::Fault { fault } if bystanders.contains(&FaultId(*fault)));
             verdicts.check("no bystander is named", !explanation.facts().any(is_bystander), || {
                 format!("{}\n{explanation}", play.script)
             });
@@ -48,11 +49,13 @@ pub(super) fn check_facts(play: &Play, explanation: &Explanation, verdicts: &mut
     verdicts.check("nothing is predicted", !explanation.to_string().contains(" will "), context);
     for fact in explanation.facts() {
         match fact {
-            Fact::Fault(id) => {
-                let has_fired = play.inspect(|world| world.fault(*id)).is_some_and(|fault| fault.fired > 0);
+            Fact::Fault { fault } => {
+                let has_fired =
+                    play.inspect(|world| world.fault(FaultId(*fault))).is_some_and(|fault| fault.fired > 0);
                 verdicts.check("a named fault has fired", has_fired, context);
             }
-            Fact::NodeDown(id) => {
+            Fact::NodeDown { node } => {
+                let id = &NodeId(*node);
                 let is_ready = play
                     .inspect(World::nodes)
                     .iter()
@@ -85,7 +88,7 @@ pub(super) fn check_attempt(mut play: Play, rng: &mut Rng, verdicts: &mut Verdic
     let is_repaired = play.inspect(World::nodes).iter().all(|node| node.state == NodeState::Up);
     for symptom in SYMPTOMS.into_iter().filter(|_| is_repaired) {
         let explanation = play.why(&symptom.question());
-        let is_named = |fact: &Fact| matches!(fact, Fact::Fault(_) | Fact::NodeDown(_));
+        let is_named = |fact: &Fact| matches!(fact, Fact::Fault { .. } | Fact::NodeDown { .. });
         verdicts.check("a repaired cluster has no cause", !explanation.facts().any(is_named), || {
             format!("{}\n{explanation}", play.script)
         });

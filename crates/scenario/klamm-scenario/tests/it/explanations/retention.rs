@@ -76,16 +76,19 @@ fn check_offset(play: &Play, offset: i64, verdicts: &mut Verdicts) {
     };
     for fact in explanation.facts() {
         match *fact {
-            Fact::SegmentDeleted { after, .. } => {
+            Fact::SegmentDeleted { in_ms, .. } => {
+                let after = Duration::from_millis(in_ms);
                 verdicts.check("segment deleted", !remains_after(after + MARGIN), context)
             }
-            Fact::Compacted { after, .. } => {
+            Fact::Compacted { in_ms, .. } => {
+                let after = Duration::from_millis(in_ms);
                 verdicts.check("compacted", !remains_after(after + MARGIN), context)
             }
             Fact::Permanent => {
                 verdicts.check("record stays", remains_after(Duration::from_secs(150)), context)
             }
-            Fact::SegmentRolls { after } => {
+            Fact::SegmentRolls { in_ms } => {
+                let after = Duration::from_millis(in_ms);
                 let is_early = after > MARGIN && starts_segment(play, after - MARGIN) == Some(true);
                 verdicts.check(
                     "segment rolls",

@@ -208,7 +208,8 @@ pub(super) fn check_share_group(rng: &mut Rng, verdicts: &mut Verdicts) {
         verdicts.check("a starved share consumer has a reason", names_locks, context);
     }
     for fact in explanation.facts() {
-        if let Fact::LockExpires { after } = fact {
+        if let Fact::LockExpires { in_ms } = fact {
+            let after = &Duration::from_millis(*in_ms);
             let has_nothing_after = |time: Duration| {
                 let mut later = play.fork();
                 later.advance(time);

@@ -74,28 +74,30 @@ struct Timer {
 }
 
 fn timer(fact: &Fact) -> Option<Timer> {
-    let (name, after, latency) = match *fact {
-        Fact::Fenced { after, .. } => ("a session expires", after, Duration::ZERO),
-        Fact::LeavesIsr { after, .. } => ("a follower exceeds its lag", after, Duration::ZERO),
-        Fact::PreferredElection { after, .. } => ("leaders are checked", after, Duration::ZERO),
-        Fact::MemberRemoved { after, .. } => ("a member expires", after, Duration::ZERO),
-        Fact::TransactionTimesOut { after } => ("a transaction times out", after, TRANSACTION_CHECK_INTERVAL),
+    let (name, in_ms, latency) = match *fact {
+        Fact::Fenced { in_ms, .. } => ("a session expires", in_ms, Duration::ZERO),
+        Fact::LeavesIsr { in_ms, .. } => ("a follower exceeds its lag", in_ms, Duration::ZERO),
+        Fact::PreferredElection { in_ms, .. } => ("leaders are checked", in_ms, Duration::ZERO),
+        Fact::MemberRemoved { in_ms, .. } => ("a member expires", in_ms, Duration::ZERO),
+        Fact::TransactionTimesOut { in_ms } => ("a transaction times out", in_ms, TRANSACTION_CHECK_INTERVAL),
         _ => return None,
     };
-    Some(Timer { name, after, latency })
+    Some(Timer { name, after: Duration::from_millis(in_ms), latency })
 }
 
 fn is_effect(fact: &Fact, event: &TraceKind) -> bool {
     match (fact, event) {
-        (Fact::Fenced { broker, .. }, TraceKind::BrokerFenced { broker: fenced, .. }) => broker == fenced,
-        (Fact::LeavesIsr { replica, .. }, TraceKind::IsrProposed { isr, .. }) => !isr.contains(replica),
+        (Fact::Fenced { broker, .. }, TraceKind::BrokerFenced { broker: fenced, .. }) => *broker == fenced.0,
+        (Fact::LeavesIsr { replica, .. }, TraceKind::IsrProposed { isr, .. }) => {
+            !isr.iter().any(|id| id.0 == *replica)
+        }
         (Fact::PreferredElection { partitions, .. }, TraceKind::LeaderElected { partition, .. }) => {
-            partitions.contains(partition)
+            partitions.contains(&partition.to_string())
         }
         (
             Fact::MemberRemoved { member, .. },
             TraceKind::Group(GroupEvent::MemberRemoved { member: removed, .. }),
-        ) => member == removed,
+        ) => **member == **removed,
         (
             Fact::TransactionTimesOut { .. },
             TraceKind::Transaction(TransactionEvent::TransactionState { to, .. }),

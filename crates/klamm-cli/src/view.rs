@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use klamm_diagnosis::report::{Page, PageError, StartData, TestReport};
 use klamm_scenario::report::json;
 use klamm_scenario::{Options, ScenarioErrors, StateDetail};
-use klamm_world::recording::{RecordingReader, is_recording};
+use klamm_world::recording::{RecordingError, RecordingReader, is_recording};
 use serde_json::Value;
 
 use crate::errors::UsageError;
@@ -164,6 +164,13 @@ fn show(page: &Path) -> anyhow::Result<()> {
     Err(UsageError(reason.to_owned()).into())
 }
 
+/// Reads all entries of a recording, so that a corrupt one fails here and not in the browser.
+fn verify_recording(bytes: &[u8]) -> Result<(), RecordingError> {
+    let mut reader = RecordingReader::start(bytes)?.allow_truncated();
+    while reader.next_recorded()?.is_some() {}
+    Ok(())
+}
+
 /// Reads a file and detects its type from its contents. The inner error holds the diagnostics of an
 /// invalid scenario.
 fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
@@ -183,8 +190,8 @@ fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
                 "{name} is larger than {max_mib} MiB, too large for a browser; {hint}"
             )));
         }
-        let read = RecordingReader::start(&*bytes);
-        read.map_err(|error| UsageError(format!("cannot show the recording {name}: {error}")))?;
+        verify_recording(&bytes)
+            .map_err(|error| UsageError(format!("cannot show the recording {name}: {error}")))?;
         return Ok(Ok(Content::Recording(bytes)));
     }
     if is_trace(&bytes) {

@@ -12,6 +12,9 @@
 //! of all entries so far, except in the first releases that wrote digests. Format 6 has the same
 //! layout, but its digests omit the free text of events, so that messages can be reworded.
 //!
+//! A reader returns no entry before it has verified the checksum that follows it, because a corrupt
+//! time or setting can keep a replay busy for years. The entries after the last checksum have none.
+//!
 //! The driver [masks](mask_input) the secrets of what it records.
 //!
 //! Every later release reads all formats. New fields are only ever appended to the end of an entry.
@@ -34,6 +37,7 @@ pub use origin::RecordingOrigin;
 pub use replay::{Fidelity, Replay, replay};
 pub use secrets::{mask_input, mask_plugin_secrets, mask_settings};
 
+use std::collections::VecDeque;
 use std::fmt;
 use std::io::{self, Read, Write};
 
@@ -237,6 +241,10 @@ pub struct RecordingReader<R> {
     sum: Option<u32>,
     /// Whether a truncated recording is read up to its last complete entry.
     allow_truncated: bool,
+    /// The entries up to the latest checksum that have not been returned yet.
+    part: VecDeque<(Timestamp, Recorded)>,
+    /// Whether the source has ended in the middle of the entry after `part`.
+    is_cut_short: bool,
 }
 
 impl<R: Read> RecordingReader<R> {
@@ -269,6 +277,8 @@ impl<R: Read> RecordingReader<R> {
             bytes: 12,
             sum: (found != PLAIN).then_some(0),
             allow_truncated: false,
+            part: VecDeque::new(),
+            is_cut_short: false,
         };
         if found != PLAIN {
             let mut head = reader.head("the header is missing")?;
@@ -277,6 +287,9 @@ impl<R: Read> RecordingReader<R> {
         let mut head = reader.head("the settings are missing")?;
         reader.settings = head.settings().map_err(|error| reader.corrupt(error.0))?;
         reader.entry = 1;
+        if reader.sum.is_some() {
+            reader.read_part()?;
+        }
         Ok(reader)
     }
 
@@ -328,6 +341,39 @@ impl<R: Read> RecordingReader<R> {
     ///
     /// Same as [`RecordingReader::next_input`].
     pub fn next_recorded(&mut self) -> Result<Option<(Timestamp, Recorded)>, RecordingError> {
+        if self.part.is_empty() && !self.is_cut_short {
+            self.read_part()?;
+        }
+        match self.part.pop_front() {
+            None if self.is_cut_short && !self.allow_truncated => Err(self.truncated()),
+            next => Ok(next),
+        }
+    }
+
+    /// Reads the entries up to the next digest, or one entry in the format without digests.
+    fn read_part(&mut self) -> Result<(), RecordingError> {
+        loop {
+            match self.read_recorded() {
+                Ok(Some(next)) => {
+                    if matches!(self.part.push_back_mut(next), (_, Recorded::Digest(_))) || self.sum.is_none()
+                    {
+                        return Ok(());
+                    }
+                }
+                Ok(None) => return Ok(()),
+                Err(RecordingError::CutShort { .. }) => {
+                    self.is_cut_short = true;
+                    return Ok(());
+                }
+                Err(error) => {
+                    self.part.clear();
+                    return Err(error);
+                }
+            }
+        }
+    }
+
+    fn read_recorded(&mut self) -> Result<Option<(Timestamp, Recorded)>, RecordingError> {
         let before = self.sum;
         let Some(entry) = self.next_entry()?.map(Bytes::from) else { return Ok(None) };
         let mut decoder = Decoder { entry: entry.clone() };
@@ -350,7 +396,7 @@ impl<R: Read> RecordingReader<R> {
         let mut len = Vec::new();
         self.fill(&mut len, 4)?;
         let Ok(len) = <[u8; 4]>::try_from(&*len) else {
-            return if len.is_empty() { Ok(None) } else { self.truncated() };
+            return if len.is_empty() { Ok(None) } else { Err(self.truncated()) };
         };
         let len = u32::from_le_bytes(len);
         if len > MAX_ENTRY {
@@ -359,7 +405,7 @@ impl<R: Read> RecordingReader<R> {
         let mut entry = Vec::new();
         self.fill(&mut entry, len.into())?;
         if entry.len() < len as usize {
-            return self.truncated();
+            return Err(self.truncated());
         }
         self.sum = self.sum.map(|sum| update_checksum(sum, &entry));
         Ok(Some(entry))
@@ -372,11 +418,8 @@ impl<R: Read> RecordingReader<R> {
         Ok(())
     }
 
-    fn truncated(&self) -> Result<Option<Vec<u8>>, RecordingError> {
-        if self.allow_truncated && self.entry > 0 {
-            return Ok(None);
-        }
-        Err(RecordingError::CutShort { entry: self.entry, bytes: self.bytes })
+    const fn truncated(&self) -> RecordingError {
+        RecordingError::CutShort { entry: self.entry, bytes: self.bytes }
     }
 
     fn corrupt(&self, reason: impl Into<String>) -> RecordingError {

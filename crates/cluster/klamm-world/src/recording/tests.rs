@@ -563,6 +563,40 @@ fn single_bit_flip_is_detected() {
 }
 
 #[test]
+fn no_entry_is_returned_before_its_checksum_is_verified() {
+    let read = |file: &[u8]| {
+        let mut entries = Vec::new();
+        let Ok(mut reader) = RecordingReader::start(file) else { return entries };
+        assert_eq!(*reader.settings(), cluster("9000"));
+        while let Ok(Some(entry)) = reader.next_recorded() {
+            entries.push(entry);
+        }
+        entries
+    };
+    let file = digested(&cluster("9000"));
+    let intact = read(&file);
+    // The last digest has no later one to protect it.
+    for at in 0..file.len() - 32 {
+        let mut corrupt = file.clone();
+        corrupt[at..at + 8].fill(0xff);
+        assert!(intact.starts_with(&read(&corrupt)), "byte {at}");
+    }
+}
+
+#[test]
+fn truncated_recording_has_its_entries_after_the_last_checksum() {
+    let mut file = Vec::new();
+    let mut writer = RecordingWriter::start_with_digests(&mut file, &settings()).unwrap();
+    writer.input(Timestamp(1), &Input::Tick).unwrap();
+    writer.digest(Timestamp(1), 2).unwrap();
+    file.pop();
+    let mut reader = RecordingReader::start(&file[..]).unwrap();
+    assert_eq!(reader.next_input().unwrap(), Some((Timestamp(1), Input::Tick)));
+    assert!(matches!(reader.clone().next_input(), Err(RecordingError::CutShort { entry: 2, .. })));
+    assert_eq!(reader.allow_truncated().next_input().unwrap(), None);
+}
+
+#[test]
 fn digests_without_checksums_are_readable() {
     let mut file = Vec::new();
     let mut writer = RecordingWriter::start_with_digests(&mut file, &settings()).unwrap();

@@ -19,6 +19,8 @@ fn on_terminal(arguments: &[&str]) -> Command {
     script
         .args(["--quiet", "--command", &shlex::try_join(words).unwrap(), "/dev/null"])
         .env_remove("NO_COLOR");
+    // The end of the terminal must stop klamm, even if this process ignores SIGHUP.
+    klamm_tests::process::reset_signals(&mut script);
     script
 }
 

@@ -14,7 +14,7 @@ use crate::forking::Forking;
 use crate::options::Options;
 use crate::run::Run;
 use crate::runner::{Ending, Error, Job, Runner};
-use crate::scenario::{self, Feed};
+use crate::scenario::{self, Feed, References};
 use crate::workspace::Workspace;
 
 /// The time limit of the first run, whose normal duration is unknown.
@@ -76,6 +76,7 @@ pub(crate) struct Executor<'a> {
     pub(crate) options: &'a Options,
     pub(crate) runner: &'a dyn Runner,
     pub(crate) forking: Forking,
+    pub(crate) references: References,
     workspace: &'a Workspace,
     /// Locked for writing by a run that must be alone, and for reading by the others.
     machine: RwLock<()>,
@@ -85,11 +86,12 @@ pub(crate) struct Executor<'a> {
 }
 
 impl<'a> Executor<'a> {
-    pub(crate) const fn new(options: &'a Options, runner: &'a dyn Runner, workspace: &'a Workspace) -> Self {
+    pub(crate) fn new(options: &'a Options, runner: &'a dyn Runner, workspace: &'a Workspace) -> Self {
         Self {
             options,
             runner,
             forking: Forking::new(),
+            references: References::default(),
             workspace,
             machine: RwLock::new(()),
             has_failed: AtomicBool::new(false),

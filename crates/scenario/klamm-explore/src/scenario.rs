@@ -1,12 +1,13 @@
 //! Tries scenarios as faults of a service without a test.
 //!
 //! A scenario has its own cluster and its own choice of records. So it gets two runs without faults
-//! of its own, which feed its records without playing its steps.
+//! of its own, which feed its records without playing its steps. Scenarios share those runs if their
+//! clusters and their records are equal.
 
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use klamm_server::plan::{Plan, ScenarioId, Step};
-use klamm_sorted::SortedSet;
+use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::class::Class;
 use crate::discovery::{Test, Untried};
@@ -20,6 +21,8 @@ use crate::trial::{Experiment, Trial};
 #[derive(Debug, Clone)]
 pub struct Scenario {
     pub id: ScenarioId,
+    /// A number that it shares with the scenarios that have the same cluster and records.
+    pub setup: usize,
     /// What the runner needs to build its cluster and to play it.
     pub definition: String,
     /// The number of records that a run can write to the service's inputs.
@@ -57,6 +60,27 @@ pub(crate) struct Remarks {
 
 /// A clause that states why a scenario has no runs to compare with.
 type Unusable = String;
+
+/// What two runs without faults have shown.
+#[derive(Debug, Clone)]
+struct Reference {
+    run: Run,
+    expectation: Expectation,
+}
+
+/// The result of those runs. A worker locks it while it executes them.
+type SharedReference = Arc<Mutex<Option<Result<Reference, Unusable>>>>;
+
+/// The runs without faults so far, by [`Scenario::setup`] and [`Feed::records`].
+#[derive(Debug, Default)]
+pub(crate) struct References(Mutex<SortedMap<(usize, Vec<usize>), SharedReference>>);
+
+impl References {
+    fn of(&self, feed: &Feed) -> SharedReference {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.entry((feed.scenario.setup, feed.records.clone())).or_default().clone()
+    }
+}
 
 impl Scenario {
     fn plan(&self) -> Plan {
@@ -164,9 +188,30 @@ fn falls_short(test: &Test, other: &Test) -> bool {
         || topics.any(|(name, topic)| count(&own.states[1], name) < topic.records.len())
 }
 
-/// Runs the service twice on a scenario's cluster, with some of its records and without its steps.
+/// Returns the test for some of a scenario's records.
 fn learn(executor: &Executor<'_>, feed: Feed, worker: usize) -> Result<Result<Test, Unusable>, Halt> {
-    let setup = Setup { as_configured: true, feed: Some(&feed), worker, ..Setup::first(executor.options) };
+    let shared = executor.references.of(&feed);
+    let mut shared = shared.lock().unwrap_or_else(PoisonError::into_inner);
+    let reference = match &*shared {
+        Some(known) => known.clone(),
+        None => shared.insert(run_twice(executor, &feed, worker)?).clone(),
+    };
+    Ok(reference.map(|Reference { run, expectation }| Test {
+        reference: run,
+        expectation: Some(expectation),
+        as_configured: true,
+        feed: Some(feed),
+        ..Test::default()
+    }))
+}
+
+/// Runs the service twice on a scenario's cluster, with some of its records and without its steps.
+fn run_twice(
+    executor: &Executor<'_>,
+    feed: &Feed,
+    worker: usize,
+) -> Result<Result<Reference, Unusable>, Halt> {
+    let setup = Setup { as_configured: true, feed: Some(feed), worker, ..Setup::first(executor.options) };
     let mut runs: Vec<Run> = Vec::new();
     for _ in 0..2 {
         let run = executor.run(setup, &Plan::default())?;
@@ -178,9 +223,8 @@ fn learn(executor: &Executor<'_>, feed: Feed, worker: usize) -> Result<Result<Te
     let [Some(first), Some(second)] = [&runs[0].result.service, &runs[1].result.service] else {
         return Ok(Err(runs.into_iter().find_map(|run| run.inapplicable).unwrap_or_default()));
     };
-    let expectation = Some(Expectation::learn(first, second, executor.options));
-    let reference = runs.swap_remove(1);
-    Ok(Ok(Test { reference, expectation, as_configured: true, feed: Some(feed), ..Test::default() }))
+    let expectation = Expectation::learn(first, second, executor.options);
+    Ok(Ok(Reference { run: runs.swap_remove(1), expectation }))
 }
 
 /// Compares a failed run of a scenario with runs that are fed exactly the records that have reached

@@ -218,6 +218,29 @@ impl ApplicationScenario {
         scenario
     }
 
+    /// Returns whether two scenarios have the same cluster and the same input without their steps.
+    /// Their supplied contents can be placeholders, if those are distinct and have no keys.
+    pub fn has_same_setup(&self, other: &Self) -> bool {
+        // Such a load chooses each record's partition by its real key.
+        let mut steps = self.run.steps.iter().chain(&other.run.steps);
+        let uses_keys =
+            steps.any(|planned| matches!(&planned.step, Step::Load { load, .. } if load.partitions > 1));
+        let is_same_record = |(own, other): (&ScenarioRecord, &ScenarioRecord)| {
+            own.partition == other.partition
+                && own.content == other.content
+                && (!uses_keys || own.name == other.name)
+        };
+        let has_same_input = self.written_topics() == other.written_topics()
+            && self.records.all().len() == other.records.all().len()
+            && self.records.all().iter().zip(other.records.all()).all(is_same_record);
+        let (own, other) = (self.without_steps(), other.without_steps());
+        has_same_input
+            && own.run.cluster == other.run.cluster
+            && own.run.users == other.run.users
+            && own.run.topics == other.run.topics
+            && own.added_partitions == other.added_partitions
+    }
+
     /// Returns whether a step creates partitions, which clients notice only in new metadata.
     pub fn creates_partitions(&self) -> bool {
         self.run.steps.iter().any(|planned| match &planned.step {

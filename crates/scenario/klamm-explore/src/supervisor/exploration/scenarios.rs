@@ -95,6 +95,7 @@ impl Selected {
         let (template, contents) = (describe_service(settings, service), placeholders(settings)?);
         // The scenarios that each note is about.
         let mut adapted: SortedMap<String, SortedSet<&str>> = SortedMap::new();
+        let mut setups: Vec<ApplicationScenario> = Vec::new();
         for source in &self.0 {
             for variant in &source.variants {
                 let Definition { name, text, .. } = source.definition.clone();
@@ -108,7 +109,10 @@ impl Selected {
                         for note in notes(&loaded, &definition) {
                             adapted.entry(note).or_default().insert(&source.id);
                         }
-                        scenarios.fitting.push(summarize(id, &definition, &supplied, &contents)?);
+                        let setup = setups.iter().position(|earlier| earlier.has_same_setup(&supplied));
+                        let setup = setup.unwrap_or(setups.len());
+                        scenarios.fitting.push(summarize(id, setup, &definition, &supplied, &contents)?);
+                        setups.push(supplied);
                     }
                     Err(reason) if source.is_named => {
                         scenarios.unfit.push(Untried { plan: Plan(vec![Step::of_scenario(id)]), reason });
@@ -186,12 +190,15 @@ fn describe_service(settings: &Settings, service: &Expectation) -> Definition {
     }
 }
 
-/// Returns as many contents as the files have records. Only a cluster can encode the real ones.
+/// Returns as many distinct contents as the files have records. Only a cluster can encode the real ones.
 fn placeholders(settings: &Settings) -> Result<Contents, UsageError> {
     let mut contents = Contents::new();
     for option in settings.records.iter().filter(|_| settings.writes_input()) {
-        let count = read_records(option)?.lines.len();
-        contents.entry(option.topic.clone()).or_default().extend(vec![RecordContent::default(); count]);
+        let of_topic = contents.entry(option.topic.clone()).or_default();
+        for _ in read_records(option)?.lines {
+            let value = Some(of_topic.len().to_string().into_bytes());
+            of_topic.push(RecordContent { value, ..RecordContent::default() });
+        }
     }
     Ok(contents)
 }
@@ -220,6 +227,7 @@ fn notes(scenario: &ApplicationScenario, definition: &Definition) -> Vec<String>
 /// not use, and then those of the steps.
 fn summarize(
     id: ScenarioId,
+    setup: usize,
     definition: &Definition,
     supplied: &ApplicationScenario,
     contents: &Contents,
@@ -230,6 +238,7 @@ fn summarize(
     let special = (first..).zip(of_steps).filter(|(_, record)| record.name.is_none());
     Ok(Scenario {
         id,
+        setup,
         definition: serde_json::to_string(definition)?,
         records: first + of_steps.len(),
         special_records: special.map(|(index, _)| index).collect(),

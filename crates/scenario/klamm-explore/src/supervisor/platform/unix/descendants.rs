@@ -10,6 +10,7 @@
 use std::hash::{BuildHasher as _, RandomState};
 use std::process::Command;
 
+use klamm_sorted::SortedSet;
 use libc::{SIGKILL, SIGSTOP, c_int};
 
 use super::proc::{self, Process};
@@ -19,35 +20,41 @@ use super::system;
 const MARK_BIT: u64 = 1 << 62;
 
 /// The processes that carry one mark, and their descendants.
-#[derive(Clone, Copy)]
-pub(super) struct Descendants(u64);
+pub(super) struct Descendants {
+    mark: u64,
+    /// The ids of the processes that existed before. Reading all of them would slow down each search.
+    earlier: SortedSet<u32>,
+}
 
 impl Descendants {
     /// Marks the process that `command` starts next.
     pub(super) fn of(command: &mut Command) -> Self {
         let mark = MARK_BIT | (RandomState::new().hash_one(std::process::id()) % MARK_BIT);
         system::set_lock_limit(command, mark);
-        Self(mark)
+        Self { mark, earlier: proc::ids().into_iter().collect() }
     }
 
     /// Returns the processes of a result of [`Self::mark`], or `None` for any other kind of number.
     pub(super) fn with_mark(mark: u64) -> Option<Self> {
-        (mark / MARK_BIT == 1).then_some(Self(mark))
+        (mark / MARK_BIT == 1).then(|| Self { mark, earlier: SortedSet::new() })
     }
 
-    pub(super) const fn mark(self) -> u64 {
-        self.0
+    pub(super) const fn mark(&self) -> u64 {
+        self.mark
     }
 
     /// Returns the processes that have not exited.
-    pub(super) fn find(self) -> Vec<Process> {
+    pub(super) fn find(&self) -> Vec<Process> {
         let ids = proc::ids();
-        let is_marked = |id: &u32| system::lock_limit(*id) == Some(self.0);
+        let is_marked = |id: &u32| system::lock_limit(*id) == Some(self.mark);
         if !ids.iter().any(is_marked) {
             return Vec::new();
         }
         // The mark is read last. If an id is reused in between, the start time no longer matches.
-        let all = ids.into_iter().filter_map(Process::read);
+        let all = ids
+            .into_iter()
+            .filter(|id| !self.earlier.contains(id) || is_marked(id))
+            .filter_map(Process::read);
         let (mut found, mut others): (Vec<_>, Vec<_>) = all.partition(|process| is_marked(&process.id));
         let mut visited = 0;
         while let Some(parent) = found.get(visited).copied() {
@@ -59,14 +66,14 @@ impl Descendants {
     }
 
     /// Sends a signal to the processes that are not in `group`.
-    pub(super) fn signal_outside(self, group: u32, signal: c_int) {
+    pub(super) fn signal_outside(&self, group: u32, signal: c_int) {
         for process in self.find().iter().filter(|process| process.group != group) {
             send(process, signal);
         }
     }
 
     /// Kills all processes. It stops them first, so that none can fork or react to another's end.
-    pub(super) fn kill(self) {
+    pub(super) fn kill(&self) {
         let mut stopped: Vec<Process> = Vec::new();
         loop {
             let mut found = self.find();

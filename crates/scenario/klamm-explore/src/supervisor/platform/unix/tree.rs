@@ -60,7 +60,7 @@ impl ProcessTree {
 
     /// Returns the ids that [`Self::kill_by_id`] takes: the descendants' mark and the group.
     pub fn ids(&self) -> Vec<u64> {
-        self.descendants.map(Descendants::mark).into_iter().chain([self.group.id().into()]).collect()
+        self.descendants.as_ref().map(Descendants::mark).into_iter().chain([self.group.id().into()]).collect()
     }
 
     /// Kills a part of a tree whose owner has exited.
@@ -111,7 +111,7 @@ impl ProcessTree {
 
     fn signal(&self, signal: libc::c_int) {
         self.signal_group(signal);
-        if let Some(descendants) = self.descendants {
+        if let Some(descendants) = &self.descendants {
             descendants.signal_outside(self.group.id(), signal);
         }
     }
@@ -139,7 +139,7 @@ impl ProcessTree {
     /// Returns the CPU time of the processes and of the children that they have reaped. Only Linux
     /// reports it.
     pub fn cpu_time(&self) -> Option<Duration> {
-        let descendants = self.descendants.map(Descendants::find).unwrap_or_default();
+        let descendants = self.descendants.as_ref().map(Descendants::find).unwrap_or_default();
         if descendants.is_empty() {
             return Self::cpu_time_by_id(self.group.id());
         }
@@ -158,13 +158,14 @@ impl ProcessTree {
 
     /// Returns whether all processes have exited.
     pub fn is_empty(&self) -> io::Result<bool> {
-        let has_descendants = || self.descendants.is_some_and(|descendants| !descendants.find().is_empty());
+        let has_descendants =
+            || self.descendants.as_ref().is_some_and(|descendants| !descendants.find().is_empty());
         Ok(self.has_group_ended()? && !has_descendants())
     }
 
     /// Kills all processes.
     pub(super) fn kill(&self) {
-        if let Some(descendants) = self.descendants {
+        if let Some(descendants) = &self.descendants {
             // The group must not continue its work during the search for the other processes.
             self.signal_group(libc::SIGSTOP);
             descendants.kill();

@@ -175,10 +175,6 @@ impl Connection {
 
     #[inline]
     pub(crate) fn on_request(&mut self, request: &ClientRequest, now: Moment) {
-        let client_id = request.client_id.as_ref().map_or(&[][..], |id| id.as_bytes());
-        if self.identity.client_id.as_bytes() != client_id {
-            self.identity.client_id = copy(request.client_id.as_deref().unwrap_or_default());
-        }
         self.first_request.get_or_insert(now.time);
         self.consumer_use = self.consumer_use.max(ConsumerUse::of(request.api_key));
 

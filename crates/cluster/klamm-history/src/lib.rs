@@ -170,6 +170,8 @@ pub struct History {
     now: Moment,
     /// The open connections, and the latest closed ones.
     connections: Connections,
+    /// The connections by the `client.id` of their latest request.
+    by_client_id: SortedSet<(StrBytes, ConnectionId)>,
     members: MemberTable,
     /// The members that own or have owned each partition, by their identity.
     owners: SortedMap<(TopicPartition, Identity), SortedSet<MemberKey>>,
@@ -213,6 +215,17 @@ impl History {
     /// Iterates over the connections that are open, or were closed recently.
     pub fn connections(&self) -> impl Iterator<Item = (ConnectionId, &Connection)> {
         self.connections.iter().map(|(id, connection)| (*id, connection))
+    }
+
+    /// Like [`History::connections`], for those whose latest request has this `client.id`.
+    pub fn connections_of(&self, client_id: &StrBytes) -> impl Iterator<Item = (ConnectionId, &Connection)> {
+        let key = |id| (client_id.clone(), ConnectionId(id));
+        self.by_client_id.range(key(0)..=key(u64::MAX)).map(|(_, id)| (*id, &self.connections[id]))
+    }
+
+    /// Like [`History::members`], for one group.
+    pub fn members_of(&self, group: &StrBytes) -> impl Iterator<Item = (&MemberKey, &Member)> {
+        self.members.of_group(group)
     }
 
     /// Returns a member that is in its group, or was recently.
@@ -265,6 +278,7 @@ impl History {
             retention,
             now: Moment::default(),
             connections: Connections::new(),
+            by_client_id: SortedSet::new(),
             members: MemberTable::default(),
             owners: SortedMap::new(),
             groups: SortedMap::new(),
@@ -312,6 +326,12 @@ impl History {
         self.advance(time);
         let id = request.connection;
         let Some(connection) = self.connections.get_mut(&id) else { return };
+        let client_id = request.client_id.as_deref().unwrap_or_default();
+        if connection.first_request.is_none() || *connection.identity.client_id != *client_id {
+            let earlier = std::mem::replace(&mut connection.identity.client_id, copy(client_id));
+            self.by_client_id.remove(&(earlier, id));
+            self.by_client_id.insert((connection.identity.client_id.clone(), id));
+        }
         connection.on_request(request, self.now);
         match &request.request {
             Request::Produce(produce) => {

@@ -39,6 +39,13 @@ impl MemberTable {
         self.latest.iter().map(|(key, number)| (key, &self[*number]))
     }
 
+    /// Like [`MemberTable::iter`], for one group.
+    pub(crate) fn of_group(&self, group: &StrBytes) -> impl Iterator<Item = (&MemberKey, &Member)> {
+        let first = MemberKey { group: group.clone(), id: StrBytes::default() };
+        let latest = self.latest.range(first..).take_while(|(key, _)| key.group == *group);
+        latest.map(|(key, number)| (key, &self[*number]))
+    }
+
     /// Calls `update` for the latest member with each id in a group.
     pub(crate) fn update_group(&mut self, group: &StrBytes, mut update: impl FnMut(&mut Member)) {
         let first = MemberKey { group: group.clone(), id: StrBytes::default() };

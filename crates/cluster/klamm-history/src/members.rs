@@ -244,10 +244,6 @@ impl Member {
         self.assignment_at(moment).is_some_and(|(_, partitions)| partitions.contains(partition))
     }
 
-    pub fn was_assigned(&self, partition: &TopicPartition) -> bool {
-        self.assignments.iter().any(|(_, partitions)| partitions.contains(partition))
-    }
-
     /// Returns whether its latest heartbeat has no response, or did not reach the coordinator.
     pub const fn has_failed_heartbeat(&self) -> bool {
         match self.heartbeat_outcome {

@@ -97,6 +97,7 @@ impl History {
         let oldest = cutoff(closes, CLOSED_CONNECTIONS_KEPT);
         self.connections
             .retain(|_, connection| connection.closed.is_none_or(|close| close.at.sequence >= oldest));
+        self.by_client_id.retain(|(_, id)| self.connections.contains_key(id));
         for connection in self.connections.values_mut() {
             connection.writes.prune(topics);
             connection.commits.prune(topics);

@@ -114,10 +114,35 @@ pub struct PartitionReaders<'a> {
 impl History {
     /// Returns the consumers that have fetched a partition.
     pub fn readers_of(&self, nodes: &dyn Nodes, partition: &TopicPartition) -> PartitionReaders<'_> {
+        self.readers_among(nodes, partition, None)
+    }
+
+    /// Like [`History::readers_of`], for the consumers with the identity of one of a group's members.
+    pub fn readers_like_members(
+        &self,
+        nodes: &dyn Nodes,
+        partition: &TopicPartition,
+        group: &StrBytes,
+    ) -> PartitionReaders<'_> {
+        let identities = self.members_of(group).map(|(_, member)| &member.identity).collect();
+        self.readers_among(nodes, partition, Some(identities))
+    }
+
+    fn readers_among<'a>(
+        &'a self,
+        nodes: &dyn Nodes,
+        partition: &TopicPartition,
+        identities: Option<SortedSet<&'a Identity>>,
+    ) -> PartitionReaders<'a> {
         let mut readers = PartitionReaders::default();
         let Some(id) = Topics::of(nodes).id(partition) else { return readers };
         let log = id.leader_log(nodes);
-        for (identity, activity) in self.partitions.clients(id) {
+        let activity_of = |identity| Some((identity, self.partitions.get(id, identity)?));
+        let activities = match identities {
+            Some(identities) => Vec::from_iter(identities.into_iter().filter_map(activity_of)),
+            None => Vec::from_iter(self.partitions.clients(id)),
+        };
+        for (identity, activity) in activities {
             if activity.fetches.is_empty() {
                 continue;
             }

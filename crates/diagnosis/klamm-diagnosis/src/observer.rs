@@ -17,7 +17,7 @@ use klamm_world::{Command, Fault, FaultId, Input, World, WorldSettings};
 
 use crate::analysis::Analysis;
 use crate::consumers::Consumers;
-use crate::diagnoses::{Case, Clients, Rejections, Shares};
+use crate::diagnoses::{Case, Clients, ReadIndex, Rejections, Shares};
 use crate::faults::{Faults, FiredFault};
 use crate::finding::Finding;
 use crate::library::Library;
@@ -270,7 +270,9 @@ impl Observer {
 
     pub(crate) fn case(&self) -> Case<'_> {
         let Self { model, producers, consumers, clients, rejections, shares, .. } = self;
-        Case { model, producers, consumers, reads: consumers.reads(model), clients, rejections, shares }
+        let reads = consumers.reads(model);
+        let index = ReadIndex::new(model, &reads);
+        Case { model, producers, consumers, reads, index, clients, rejections, shares }
     }
 
     fn findings(&self, case: &Case<'_>) -> Vec<Finding> {

@@ -32,6 +32,8 @@ pub struct Sockets {
     plaintext: SortedSet<String>,
     names: SortedMap<u32, String>,
     connections: SortedMap<(u32, NodeId), Connection>,
+    /// The connections that may receive something. Any other is read only before its next use.
+    busy: SortedSet<(u32, NodeId)>,
     next_ticket: u64,
     next_connection: u64,
     outcomes: SortedMap<Ticket, RequestOutcome>,
@@ -92,7 +94,6 @@ impl Sockets {
         request: &Request,
     ) -> Ticket {
         // The broker may have closed the connection since the last poll, for example by restarting.
-        self.poll();
         let ticket = self.ticket();
         if !self.send_with_ticket(ticket, client, broker, address, (key, version), request) {
             self.outcomes.insert(ticket, RequestOutcome::Disconnected);
@@ -142,6 +143,7 @@ impl Sockets {
         (key, version): (ApiKey, i16),
         request: &Request,
     ) -> Option<()> {
+        self.poll_with(client, broker);
         let correlation_id = correlation_id(ticket);
         let name = self.names.get(&client).cloned().unwrap_or_else(|| DEFAULT_CLIENT_ID.to_owned());
         let header = RequestHeader {
@@ -160,6 +162,7 @@ impl Sockets {
                 vacant.insert(Connection::open(address, access, self.next_connection).ok()?)
             }
         };
+        self.busy.insert((client, broker));
         connection.maybe_reauthenticate().ok()?;
         if matches!(request, Request::Produce(produce) if produce.acks == 0) {
             connection.without_response.push(ticket);
@@ -173,18 +176,26 @@ impl Sockets {
     pub fn poll(&mut self) -> bool {
         let mut any = false;
         let mut broken = Vec::new();
-        for (of, connection) in &mut self.connections {
+        self.busy.retain(|of| {
+            let Some(connection) = self.connections.get_mut(of) else { return false };
             match connection.receive(&mut self.outcomes) {
                 Ok(received) => any |= received,
                 Err(_) => broken.push(*of),
             }
-        }
+            connection.awaits_response() || !connection.without_response.is_empty()
+        });
         for (client, broker) in broken {
             any = true;
             self.close(client, broker);
         }
         self.has_received |= any;
         any
+    }
+
+    /// Polls the busy connections and one other, which its broker may have closed.
+    fn poll_with(&mut self, client: u32, broker: NodeId) {
+        self.busy.insert((client, broker));
+        self.poll();
     }
 
     /// Returns `true` if any poll has received something since the last call.
@@ -194,7 +205,7 @@ impl Sockets {
 
     /// Returns the number of a client's connection to a broker.
     pub fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
-        self.poll();
+        self.poll_with(client, broker);
         self.connections.get(&(client, broker)).map(|connection| connection.number)
     }
 
@@ -222,9 +233,7 @@ impl Sockets {
 
     /// Returns `true` if any request is waiting for its response.
     pub(crate) fn has_requests_in_flight(&self) -> bool {
-        self.connections
-            .values()
-            .any(|connection| !connection.open.is_empty() || connection.channel.is_none())
+        self.busy.iter().filter_map(|of| self.connections.get(of)).any(Connection::awaits_response)
     }
 
     /// Cancels a request by closing its connection.
@@ -267,6 +276,10 @@ pub(crate) fn address_of(endpoint: &BrokerEndpoint) -> String {
 }
 
 impl Connection {
+    const fn awaits_response(&self) -> bool {
+        !self.open.is_empty() || self.channel.is_none()
+    }
+
     fn open(address: &str, access: &ClientSecurityConfig, number: u64) -> std::io::Result<Self> {
         let (sender, connecting) = channel();
         let (address, access) = (address.to_owned(), access.clone());

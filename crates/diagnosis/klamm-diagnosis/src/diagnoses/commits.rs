@@ -18,9 +18,8 @@ const COMMIT_TIME: Duration = Duration::from_secs(6);
 impl<'a> Case<'a> {
     /// Returns the records that a consumer has received, and its group has not committed. A
     /// commit counts even if the consumer has moved the offset back afterwards.
-    pub(super) fn uncommitted(&self, read: &Read<'_>) -> Vec<&'a Entry> {
-        let committed =
-            self.reads_of(Reader::of(read), read.log).map(Read::committed_offset).max().unwrap_or(0);
+    pub(super) fn uncommitted(&self, read: &Read<'a>) -> Vec<&'a Entry> {
+        let committed = self.index.of(Reader::of(read), read.log).committed;
         let committed = read.rewind.map_or(committed, |rewind| rewind.from);
         let logs = &self.model.logs;
         logs.sorted(
@@ -29,13 +28,13 @@ impl<'a> Case<'a> {
     }
 
     /// Returns the offset of the last record that had been received before a commit.
-    fn last_received_before(&self, read: &Read<'_>, commit: &AcceptedCommit) -> Option<i64> {
+    fn last_received_before(&self, read: &Read<'a>, commit: &AcceptedCommit) -> Option<i64> {
         let mut received = read.delivered.iter().rev().filter(|(_, received)| received.first < commit.at);
         received.next().map(|(id, _)| self.model.logs[*id].offset)
     }
 
     /// Finds a consumer that has moved its committed offset back, as a retried commit can.
-    pub(super) fn commit_moved_back(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    pub(super) fn commit_moved_back(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let (logs, rewind) = (&self.model.logs, read.rewind.filter(|rewind| self.is_in_test(rewind.at))?);
         let left = Vec::from_iter(logs.surviving(read.log, read.committed_offset()..rewind.from));
         // A consumer that has sought back receives the records again, and may intend this.
@@ -69,7 +68,7 @@ impl<'a> Case<'a> {
     }
 
     /// Finds a group whose last commit is the offset of the last record that it had received.
-    pub(super) fn commit_too_low(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    pub(super) fn commit_too_low(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let logs = &self.model.logs;
         let (first, last) =
             (read.commits.first()?, read.commits.last().filter(|commit| self.is_in_test(commit.at))?);
@@ -104,7 +103,7 @@ impl<'a> Case<'a> {
         Some((Rank::Likely, self.about(read, &[record], statement)))
     }
 
-    pub(super) fn not_committed(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    pub(super) fn not_committed(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let (received, end) = (read.last_delivery.filter(|_| read.group.is_some())?, self.end_of(read));
         let (wait, records) = (between(received, end), self.uncommitted(read));
         // A consumer that has stopped has the finding `lag-left` instead.

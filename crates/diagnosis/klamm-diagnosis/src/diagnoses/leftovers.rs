@@ -7,9 +7,9 @@ use crate::finding::FindingKind;
 use crate::fix::Fix;
 use crate::logs::EntryId;
 
-impl Case<'_> {
+impl<'a> Case<'a> {
     /// Finds the records that a consumer received although they were meant for an earlier test.
-    pub(super) fn leftover_records(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    pub(super) fn leftover_records(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let logs = &self.model.logs;
         let received = read.last_delivery.filter(|at| self.is_in_test(*at))?;
         let in_this_test = read.delivered.iter().filter(|(_, received)| self.is_in_test(received.last));
@@ -30,9 +30,10 @@ impl Case<'_> {
     }
 
     /// Finds a consumer that resumed after records, at an offset that an earlier one committed.
-    pub(super) fn leftover_offset(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    pub(super) fn leftover_offset(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let logs = &self.model.logs;
-        let newcomer = self.members_of(read.group?).next_back()?;
+        let newcomer =
+            self.members_of(read.group?).next_back().filter(|member| member.joined <= read.resumed)?;
         let commit = read.commits.iter().rfind(|commit| commit.at < newcomer.joined)?;
         let is_received =
             |other: &Read<'_>| other.group == read.group && other.last_delivery > Some(newcomer.joined);
@@ -42,7 +43,7 @@ impl Case<'_> {
             |id: &EntryId| read.delivered.get(id).is_none_or(|received| received.last < newcomer.joined);
         let records = logs.sorted(logs.surviving(read.log, 0..commit.offset).filter(is_missed));
         // Within one test, a consumer that continues after its predecessor is the normal case.
-        if read.resumed < newcomer.joined || records.is_empty() || (has_received && !is_from_earlier_test) {
+        if records.is_empty() || (has_received && !is_from_earlier_test) {
             return None;
         }
         let committer = if is_from_earlier_test { "test" } else { "consumer" };

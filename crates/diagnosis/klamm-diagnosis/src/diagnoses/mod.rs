@@ -10,6 +10,7 @@ mod facts;
 mod joins;
 mod leftovers;
 mod partitions;
+mod read_index;
 mod reads;
 mod rejections;
 mod shares;
@@ -25,6 +26,7 @@ use klamm_wire::StrBytes;
 use klamm_world::World;
 
 pub(crate) use self::clients::Clients;
+pub(crate) use self::read_index::ReadIndex;
 pub(crate) use self::rejections::Rejections;
 pub(crate) use self::shares::Shares;
 use crate::consumers::{Consumers, Read};
@@ -74,26 +76,33 @@ fn note(kind: FindingKind, at: Moment, message: &str, cause: &str, fix: Option<F
     Finding::new(kind, Severity::Note, at, message, fix).with_evidence(cause, None)
 }
 
-/// Returns `true` if `effect` is a consequence of `cause`.
-fn leads_to(cause: &Finding, effect: &Finding) -> bool {
+/// Returns the kinds of findings to which a finding can lead.
+fn consequences(cause: &Finding) -> &'static [FindingKind] {
     use FindingKind as Kind;
+    match cause.kind {
+        Kind::CommittedBeforeAck | Kind::RequestRejected => &[Kind::RecordNotRetried],
+        Kind::ProducerStopped => &[Kind::TransactionLeftOpen],
+        Kind::RecordsExpired => &[Kind::RecordsSkipped],
+        Kind::CommitTooLow => &[Kind::RecordsRedelivered, Kind::LagLeft],
+        // The fault is the cause of an injected eviction, and the reaction to it matters.
+        _ if cause.fault.is_some() => &[],
+        Kind::MemberEvicted if cause.severity == Severity::Note => &[],
+        Kind::PollIntervalExceeded | Kind::MemberEvicted => {
+            &[Kind::CommitRejected, Kind::LagLeft, Kind::RecordsRedelivered, Kind::ConsumerStuck]
+        }
+        _ => &[],
+    }
+}
+
+/// Returns `true` if a finding is about the client, the group or the partition of a cause.
+fn is_affected_by(cause: &Finding, effect: &Finding) -> bool {
     let is_same_group = cause.group == effect.group;
     let is_same_partition = cause.topic == effect.topic && cause.partition == effect.partition;
-    match (cause.kind, effect.kind) {
-        (Kind::CommittedBeforeAck | Kind::RequestRejected, Kind::RecordNotRetried)
-        | (Kind::ProducerStopped, Kind::TransactionLeftOpen) => cause.client == effect.client,
-        (Kind::RecordsExpired, Kind::RecordsSkipped) => is_same_partition,
-        (Kind::CommitTooLow, Kind::RecordsRedelivered | Kind::LagLeft) => is_same_group && is_same_partition,
-        // The fault is the cause of an injected eviction, and the reaction to it matters.
-        (
-            Kind::PollIntervalExceeded | Kind::MemberEvicted,
-            Kind::CommitRejected | Kind::LagLeft | Kind::RecordsRedelivered | Kind::ConsumerStuck,
-        ) => {
-            is_same_group
-                && cause.fault.is_none()
-                && (cause.severity > Severity::Note || cause.kind != Kind::MemberEvicted)
-        }
-        _ => false,
+    match cause.kind {
+        FindingKind::RecordsExpired => is_same_partition,
+        FindingKind::CommitTooLow => is_same_group && is_same_partition,
+        FindingKind::PollIntervalExceeded | FindingKind::MemberEvicted => is_same_group,
+        _ => cause.client == effect.client,
     }
 }
 
@@ -101,8 +110,12 @@ fn leads_to(cause: &Finding, effect: &Finding) -> bool {
 fn sort(ranked: &mut Vec<Diagnosis>) {
     ranked.dyn_sort_by_key(|(rank, _)| *rank);
     for index in 1..ranked.len() {
-        let is_consequence = |(_, earlier): &Diagnosis| leads_to(&ranked[index].1, earlier);
-        if let Some(position) = ranked[..index].iter().position(is_consequence) {
+        let (cause, kinds) = (&ranked[index].1, consequences(&ranked[index].1));
+        let is_consequence =
+            |(_, earlier): &Diagnosis| kinds.contains(&earlier.kind) && is_affected_by(cause, earlier);
+        if !kinds.is_empty()
+            && let Some(position) = ranked[..index].iter().position(is_consequence)
+        {
             let (_, cause) = ranked.remove(index);
             ranked.insert(position, (ranked[position].0, cause));
         }
@@ -119,6 +132,7 @@ pub(crate) struct Case<'a> {
     pub(crate) producers: &'a Producers,
     pub(crate) consumers: &'a Consumers,
     pub(crate) reads: Vec<Read<'a>>,
+    pub(crate) index: ReadIndex<'a>,
     pub(crate) clients: &'a Clients,
     pub(crate) rejections: &'a Rejections,
     pub(crate) shares: &'a Shares,
@@ -185,16 +199,17 @@ impl<'a> Case<'a> {
     }
 
     /// Iterates over the reads of a partition by a group, or by a client without one.
-    fn reads_of(&self, reader: Reader<'_>, log: LogId) -> impl Iterator<Item = &Read<'a>> {
-        self.reads.iter().filter(move |read| read.log == log && Reader::of(read) == reader)
+    fn reads_of(&self, reader: Reader<'a>, log: LogId) -> impl Iterator<Item = &Read<'a>> {
+        self.index.of(reader, log).reads.iter().map(|index| &self.reads[*index])
     }
 
     /// Returns the records that were readable before `until`, and that a reader has neither
     /// received nor moved past.
-    fn unreceived(&self, reader: Reader<'_>, log: LogId, until: Moment) -> Vec<&'a Entry> {
-        let positions = self.reads_of(reader, log).flat_map(|read| [read.position, read.committed_offset()]);
+    fn unreceived(&self, reader: Reader<'a>, log: LogId, until: Moment) -> Vec<&'a Entry> {
+        let progress = self.index.of(reader, log);
         let logs = &self.model.logs;
-        let records = logs.surviving(log, positions.max().unwrap_or(0).max(logs[log].start)..i64::MAX);
+        let records =
+            logs.surviving(log, progress.position.max(progress.committed).max(logs[log].start)..i64::MAX);
         records.map(|id| &logs[id]).filter(|record| record.readable.is_some_and(|at| at < until)).collect()
     }
 }

@@ -91,12 +91,9 @@ impl<'a> Case<'a> {
     }
 
     /// Returns the time at which a partition's consumer stopped, or the current time.
-    pub(super) fn end_of(&self, read: &Read<'_>) -> Moment {
-        let members = read.group.into_iter().flat_map(|group| self.members_of(group));
-        let owners = members.filter(|member| member.was_assigned(&self.model.logs[read.log].partition));
-        owners
-            .map(|member| member.end(&self.model.history))
-            .max()
+    pub(super) fn end_of(&self, read: &Read<'a>) -> Moment {
+        read.group
+            .and_then(|group| self.index.end_of_owners(group, &self.model.logs[read.log].partition))
             .or(read.disconnected)
             .unwrap_or_else(|| self.model.now())
     }
@@ -112,7 +109,7 @@ impl<'a> Case<'a> {
     }
 
     /// Creates a diagnosis about a consumer and some records of its partition.
-    pub(super) fn about(&self, read: &Read<'_>, records: &[&Entry], statement: Statement) -> Finding {
+    pub(super) fn about(&self, read: &Read<'a>, records: &[&Entry], statement: Statement) -> Finding {
         let Statement { kind, at, predicate, cause, fix } = statement;
         let message = format!("{} {predicate}", consumer(read.client, read.group));
         note(kind, at, &message, &cause, fix)
@@ -124,13 +121,13 @@ impl<'a> Case<'a> {
 
     /// Like [`Case::about`], for a cause in any one of the records. An excerpt would blame the
     /// first.
-    pub(super) fn about_one_of(&self, read: &Read<'_>, records: &[&Entry], statement: Statement) -> Finding {
+    pub(super) fn about_one_of(&self, read: &Read<'a>, records: &[&Entry], statement: Statement) -> Finding {
         let finding = self.about(read, records, statement);
         Finding { record: finding.record.clone().filter(|_| records.len() == 1), ..finding }
     }
 
     /// Finds a `read_committed` consumer whose partition had an open transaction when it stopped.
-    fn blocked(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    fn blocked(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let mut connections = read.connections.iter().filter_map(|id| self.model.history.connection(*id));
         connections.find(|connection| connection.reads_committed)?;
         // The test's teardown may have ended the transaction since.
@@ -159,7 +156,7 @@ impl<'a> Case<'a> {
 
     /// Finds the uncommitted records for which a broker has held a fetch because of
     /// `fetch.min.bytes`.
-    fn held(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    fn held(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let (logs, end) = (&self.model.logs, self.end_of(read));
         let connection = self.model.history.connection(*read.connections.last()?)?;
         let WaitReason::Records { min_bytes: min_bytes @ 2.. } = connection.wait.as_ref()?.reason else {
@@ -191,7 +188,7 @@ impl<'a> Case<'a> {
     }
 
     /// Finds the records of this test that precede the offset at which a new consumer started.
-    fn started_at_end(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    fn started_at_end(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let (logs, (offset, at)) = (&self.model.logs, read.uncommitted_start?);
         if !self.consumers.is_latest_offset(read.client, read.log, offset) {
             return None;
@@ -218,7 +215,7 @@ impl<'a> Case<'a> {
     }
 
     /// A consumer sends its next fetch as soon as it has returned the records to the application.
-    fn stopped_at_record(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    fn stopped_at_record(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let received = read.last_delivery.filter(|at| *at > read.last_fetch && read.group.is_some())?;
         let wait = Some(between(received, self.end_of(read))).filter(|wait| *wait >= FETCH_TIME)?;
         let records = self.uncommitted(read);

@@ -30,7 +30,7 @@ const TRANSACTION_APIS: [ApiKey; 6] = [
     ApiKey::EndTxn,
 ];
 
-impl Case<'_> {
+impl<'a> Case<'a> {
     /// Returns the latest fault between `from` and `to`, if it fired around the time `stop`.
     fn fault_around(&self, stop: Moment, from: Moment, to: Moment) -> Option<FiredFault> {
         let (fault, last_fired) = self.model.faults.latest_between(from.max(self.model.test_start), to)?;
@@ -40,7 +40,7 @@ impl Case<'_> {
     }
 
     /// Finds a consumer whose last Fetch request was around a fault, and that has records left.
-    pub(super) fn consumer_stopped(&self, read: &Read<'_>) -> Option<Diagnosis> {
+    pub(super) fn consumer_stopped(&self, read: &Read<'a>) -> Option<Diagnosis> {
         let (model, end) = (self.model, self.end_of(read));
         let stop = read.connections.iter().map(|id| model.history.last_fetching(*id)).max()?;
         let fault = self.fault_around(stop, read.started, end)?;

@@ -10,7 +10,7 @@ use klamm_wire::{ApiKey, StrBytes};
 
 use super::rejections::error_of;
 use super::{Explainer, Fact, ago};
-use klamm_history::{Connection, Fetch, SentRequest};
+use klamm_history::{Connection, Fetch, Member, MemberKey, SentRequest};
 
 /// The number of a client's partitions whose blocks are explained.
 const MAX_PARTITIONS: usize = 2;
@@ -59,14 +59,10 @@ impl Client<'_> {
 impl<'a> Explainer<'a> {
     pub(super) fn client(&mut self, id: &StrBytes) -> Option<()> {
         let client = self.find_client(id, None)?;
-        let table = self.world.history();
-        let mut groups = SortedSet::new();
-        for (key, _) in table.members().filter(|(_, member)| member.identity.client_id == *id) {
-            groups.insert(&key.group);
-        }
+        let groups = SortedSet::from_iter(self.members_of(&client).into_keys().map(|key| &key.group));
         let mut is_blocked_by_group = false;
         for group in &groups {
-            is_blocked_by_group |= self.add_if_troubled(|draft| _ = draft.group(group));
+            is_blocked_by_group |= self.add_if_troubled(|draft| _ = draft.explain_group_activity(group));
         }
         self.explain_requests(&client, Duration::MAX);
         self.explain_coordinators_of(&client, &groups);
@@ -97,7 +93,7 @@ impl<'a> Explainer<'a> {
         }
         if self.has_failed(&GROUP_APIS) {
             for group in groups {
-                self.add_if_blocked(|draft| _ = draft.group(group));
+                self.add_if_blocked(|draft| _ = draft.explain_group_activity(group));
             }
         }
         if self.has_failed(&TRANSACTION_APIS) {
@@ -112,14 +108,18 @@ impl<'a> Explainer<'a> {
     where
         'a: 'b,
     {
-        let mut connections = SortedMap::new();
-        for (number, connection) in self.world.history().connections() {
-            let is_own = connection.first_request.is_some() && connection.identity.client_id == *id;
-            if is_own && group.is_none_or(|group| connection.may_serve(group)) {
-                connections.insert(number, connection);
-            }
-        }
+        let own = self.world.history().connections_of(id);
+        let connections: SortedMap<_, _> =
+            own.filter(|(_, connection)| group.is_none_or(|group| connection.may_serve(group))).collect();
         (!connections.is_empty()).then_some(Client { id, group, connections })
+    }
+
+    /// Returns the members with a client's id that have used its connections.
+    pub(super) fn members_of(&self, client: &Client<'_>) -> SortedMap<&'a MemberKey, &'a Member> {
+        let history = self.world.history();
+        let keys = history.connections_of(client.id).flat_map(|(_, connection)| connection.members.keys());
+        let members = keys.filter_map(|key| Some((key, history.member(key)?)));
+        members.filter(|(_, member)| member.identity.client_id == *client.id).collect()
     }
 
     /// Returns a client's latest fetch of each partition.
@@ -127,8 +127,7 @@ impl<'a> Explainer<'a> {
         let table = self.world.history();
         let mut latest = Vec::new();
         for partition in table.partitions() {
-            let fetches = table.activities(partition).flat_map(|(_, activity)| &activity.fetches);
-            let own = fetches.filter(|fetch| client.connections.contains_key(&fetch.connection));
+            let own = client.connections.keys().filter_map(|id| table.fetch(*id, partition));
             latest.extend(partition.name(self.world).zip(own.max_by_key(|fetch| fetch.last)));
         }
         latest

@@ -14,6 +14,9 @@ use super::{Explainer, Explanation, Fact, Scope};
 /// The requests with which a client opens a connection.
 const HANDSHAKE: [ApiKey; 3] = [ApiKey::ApiVersions, ApiKey::SaslHandshake, ApiKey::SaslAuthenticate];
 
+/// The number of recent faults that are named. Many steps can run at the same instant.
+const MAX_RECENT: usize = 3;
+
 /// The requests that a client needs for one purpose.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ClientRequests<'a> {
@@ -38,13 +41,16 @@ impl<'a> ClientRequests<'a> {
     }
 }
 
-/// Names the faults that have hit a request or a message of a client within `window`, including
+/// Names the latest faults that have hit a request or a message of a client within `window`, including
 /// those that have ended. Returns `None` if there are none.
 pub fn recent_client_faults(world: &World, window: Duration) -> Option<Explanation> {
     let mut recent = SortedSet::new();
-    for (id, path, hit) in world.fault_registry().hits() {
+    for (id, path, hit) in world.fault_registry().hits().rev() {
         if matches!(path.sender, Sender::Client(_)) && world.now().since(hit.last) <= window {
             recent.insert(id);
+        }
+        if recent.len() == MAX_RECENT {
+            break;
         }
     }
     let mut explainer = Explainer::new(world, Scope::default());
@@ -68,15 +74,16 @@ impl<'a> Explainer<'a> {
         self.state_fact(Fact::Fault { fault: id.0 });
     }
 
-    /// Returns the faults that have ever fired at these requests, including those for finding the
+    /// Returns the `candidates` that have fired at these requests, including those for finding the
     /// broker, which any other broker can serve.
     pub(super) fn client_hits(
         &self,
         broker: NodeId,
         requests: ClientRequests<'_>,
+        candidates: impl Iterator<Item = (FaultId, &'a Path, &'a Hit)>,
     ) -> Vec<(FaultId, &'a Path, &'a Hit)> {
         let mut hits = Vec::new();
-        for (id, path, hit) in self.world.fault_registry().hits() {
+        for (id, path, hit) in candidates {
             let Sender::Client(client_id) = &path.sender else { continue };
             let is_of_client =
                 client_id.is_empty() || self.scope.client_id.is_none_or(|own| *client_id == *own);
@@ -112,16 +119,17 @@ impl<'a> Explainer<'a> {
         requests: ClientRequests<'_>,
         prefix: &str,
     ) -> Option<()> {
-        let blocks_all = |(id, path, hit): &(FaultId, &Path, &Hit)| {
+        let blocks_all = |(_, path, hit): &(FaultId, &Path, &Hit)| {
             let selects_one_client = hit.rule.as_ref().is_some_and(|(on, _)| {
                 on.connection.is_some()
                     || (on.client_id.is_some() && self.scope.client_id.is_none())
                     || (on.transactional_id.is_some() && requests.transactional_id.is_none())
             });
             let is_essential = path.api.is_none_or(|api| requests.apis.contains(&api));
-            self.is_armed(*id) && stops_all(hit) && is_essential && !selects_one_client
+            stops_all(hit) && is_essential && !selects_one_client
         };
-        let (id, path, hit) = self.client_hits(broker, requests).into_iter().find(blocks_all)?;
+        let armed = self.world.fault_registry().armed_hits();
+        let (id, path, hit) = self.client_hits(broker, requests, armed).into_iter().find(blocks_all)?;
         let cause = match (path.api, &hit.rule) {
             (None, _) => "clients cannot reach".to_owned(),
             (Some(api), Some((_, RequestAction::Error(error)))) => {
@@ -148,10 +156,8 @@ impl<'a> Explainer<'a> {
 
     /// Names the armed faults that have fired at the requests of clients to a broker.
     pub(super) fn name_client_faults(&mut self, broker: NodeId, requests: ClientRequests<'_>) {
-        for (id, ..) in self.client_hits(broker, requests) {
-            if self.is_armed(id) {
-                self.name_fault(id);
-            }
+        for (id, ..) in self.client_hits(broker, requests, self.world.fault_registry().armed_hits()) {
+            self.name_fault(id);
         }
         self.name_node_faults(broker);
         let registry = self.world.fault_registry();

@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_broker::GroupDetails;
 use klamm_common::trace::cause::RemovalCause;
 use klamm_common::trace::phrases::List;
-use klamm_common::{GroupEvent, Timestamp, TopicPartition, TraceEvent, TraceKind};
+use klamm_common::{GroupEvent, Removed, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 
@@ -19,6 +19,14 @@ impl<'a> Explainer<'a> {
     /// Explains the evictions since a group's last commit, if it has records left and they have
     /// emptied it or keep recurring.
     pub(super) fn explain_evictions(&mut self, group: &StrBytes, details: &GroupDetails) -> Option<()> {
+        // Without a departure, the search of the whole trace is not needed.
+        let history = self.world.history();
+        history.members_of(group).find(|(key, member)| {
+            let removed = Removed::Member { group: group.clone(), member: key.id.clone() };
+            !details.view.members.contains_key(&key.id)
+                || member.leave_reason.is_some()
+                || history.removal(&removed).is_some()
+        })?;
         let uncommitted = self.uncommitted_partitions(group, details);
         if uncommitted.is_empty() {
             return None;
@@ -47,7 +55,7 @@ impl<'a> Explainer<'a> {
     /// Returns the partitions that a group's members have owned and not committed to the end.
     fn uncommitted_partitions(&self, group: &StrBytes, details: &GroupDetails) -> SortedSet<TopicPartition> {
         let mut partitions = SortedSet::new();
-        for (_, member) in self.world.history().members().filter(|(key, _)| key.group == *group) {
+        for (_, member) in self.world.history().members_of(group) {
             for at in member.ever_owned() {
                 let Some(facts) = self.serving_leader(at).and_then(|id| self.leader_reasons(at, id)) else {
                     continue;

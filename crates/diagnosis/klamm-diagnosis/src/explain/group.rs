@@ -30,6 +30,15 @@ const MAX_PARTITIONS: usize = 2;
 
 impl<'a> Explainer<'a> {
     pub(super) fn group(&mut self, id: &StrBytes) -> Option<()> {
+        if self.explain_group_activity(id) == Some(GroupState::Stable) && !self.has_trouble() {
+            let stable = self.draft(|draft| draft.explain_settled_state(id, GroupState::Stable));
+            self.reasons.splice(..0, stable);
+        }
+        (!self.reasons.is_empty()).then_some(())
+    }
+
+    /// Explains everything about a group except that it is stable, and returns its state.
+    pub(super) fn explain_group_activity(&mut self, id: &StrBytes) -> Option<GroupState> {
         let subject = format!("Group {id}");
         let lookup = self.world.look_up_group(id);
         let requests = ClientRequests {
@@ -47,10 +56,11 @@ impl<'a> Explainer<'a> {
             writes,
             clients: Some(requests),
         };
+        let mut state = None;
         if let Some(coordinator) = self.explain_coordinator(of) {
             let Coordinator { broker, partition } = &coordinator;
             let reasons = self.world.broker(*broker)?.group_reasons(partition.partition, id);
-            let state = reasons.as_ref().and_then(|reasons| reasons.group.state);
+            state = reasons.as_ref().and_then(|reasons| reasons.group.state);
             let mut members = Vec::new();
             match (reasons, lookup) {
                 (None, _) => self.add_block(format!("{subject} is stalled because its coordinator (broker {broker}) is still loading {partition}."), None),
@@ -76,12 +86,8 @@ impl<'a> Explainer<'a> {
             let is_stalled = members.iter().any(|reason| reason.fact.as_ref().is_some_and(Fact::is_trouble));
             let position = if is_stalled && !self.has_trouble() { 0 } else { self.reasons.len() };
             self.reasons.splice(position..position, members);
-            if !self.has_trouble() && state == Some(GroupState::Stable) {
-                let stable = self.draft(|draft| draft.explain_settled_state(id, GroupState::Stable));
-                self.reasons.splice(..0, stable);
-            }
         }
-        (!self.reasons.is_empty()).then_some(())
+        state
     }
 
     /// Explains the first subscribed partitions that the members cannot fetch from.

@@ -16,9 +16,8 @@ const MAX_INSPECTED: i64 = 1000;
 
 impl Explainer<'_> {
     pub(super) fn explain_idleness(&mut self, client: &Client<'_>) {
-        for (key, member) in self.world.history().members() {
-            if member.identity.client_id == *client.id
-                && member.owned().next().is_none()
+        for (key, member) in self.members_of(client) {
+            if member.owned().next().is_none()
                 && let GroupLookup::Found(group) = self.world.look_up_group(&key.group)
             {
                 self.explain_empty_assignment(key, &group);
@@ -102,11 +101,8 @@ impl Explainer<'_> {
             return;
         }
         let (mut owners, mut partitions) = (SortedSet::new(), 0);
-        for (key, member) in self.world.history().members() {
-            if key.group == *group
-                && details.view.members.contains_key(&key.id)
-                && member.owned().next().is_some()
-            {
+        for (key, member) in self.world.history().members_of(group) {
+            if details.view.members.contains_key(&key.id) && member.owned().next().is_some() {
                 owners.insert(&member.identity.client_id);
                 partitions += member.owned().count();
             }

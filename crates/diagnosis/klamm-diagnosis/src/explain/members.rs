@@ -129,7 +129,7 @@ impl Explainer<'_> {
     fn unread(&self, group: &StrBytes, at: &TopicPartition, details: &GroupDetails) -> Option<Unread> {
         let facts = self.leader_reasons(at, self.serving_leader(at)?)?;
         let (readers, reader) =
-            (self.world.history().readers_of(self.world, at), Reader::Group(group.clone()));
+            (self.world.history().readers_like_members(self.world, at, group), Reader::Group(group.clone()));
         let latest = readers.possibly_of(&reader).max_by_key(|reach| reach.fetch.last);
         let connection = latest.and_then(|reach| self.world.history().connection(reach.fetch.connection));
         let position = latest.map(|reach| reach.position).or_else(|| details.view.offsets.get(at).copied());
@@ -141,7 +141,7 @@ impl Explainer<'_> {
     /// Returns `true` if a group has been sent records that it has not committed.
     fn has_uncommitted(&self, group: &StrBytes, at: &TopicPartition, details: &GroupDetails) -> bool {
         let (readers, reader) =
-            (self.world.history().readers_of(self.world, at), Reader::Group(group.clone()));
+            (self.world.history().readers_like_members(self.world, at, group), Reader::Group(group.clone()));
         let committed = details.view.offsets.get(at).copied();
         let mut recipients =
             readers.possibly_of(&reader).filter(|reach| reach.fetch.first_received.is_some());

@@ -153,7 +153,7 @@ impl Explainer<'_> {
         };
         let mut own = Explainer::new(self.world, Scope { client_id: Some(client.id), ..self.scope });
         own.name_client_faults(broker, requests);
-        for (id, _, hit) in own.client_hits(broker, requests) {
+        for (id, _, hit) in own.client_hits(broker, requests, self.world.fault_registry().hits()) {
             if !self.is_armed(id) && since.is_some_and(|since| hit.last >= since) {
                 own.name_last_firing(id);
             }

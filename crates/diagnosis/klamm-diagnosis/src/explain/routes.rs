@@ -32,6 +32,12 @@ impl Route<'_> {
         hits.map(|(id, _, hit)| (id, hit))
     }
 
+    /// Like [`Route::hits`], for the faults that are armed.
+    fn armed_hits(self, world: &World) -> impl Iterator<Item = (FaultId, &Hit)> {
+        let hits = world.fault_registry().armed_hits().filter(move |(_, path, hit)| self.includes(path, hit));
+        hits.map(|(id, _, hit)| (id, hit))
+    }
+
     /// Returns `true` if a fault has fired, and hinders the work for this route at one of its ends.
     pub(super) fn is_hindered_by(self, world: &World, id: FaultId) -> bool {
         if let Some(Fault::Breakpoint(Breakpoint { at, partition, .. })) = world.fault_registry().get(id) {
@@ -94,15 +100,13 @@ impl Explainer<'_> {
 
     /// Returns `true` if an armed fault has stopped the requests of a route, or their responses.
     pub(super) fn is_stopped(&self, route: Route<'_>) -> bool {
-        route.hits(self.world).any(|(id, hit)| self.is_armed(id) && stops_all(hit))
+        route.armed_hits(self.world).any(|(_, hit)| stops_all(hit))
     }
 
     /// Names the armed faults that have fired on a route or at its ends, and its latency.
     pub(super) fn explain_route(&mut self, route: Route<'_>) {
-        for (id, _) in route.hits(self.world) {
-            if self.is_armed(id) {
-                self.name_fault(id);
-            }
+        for (id, _) in route.armed_hits(self.world) {
+            self.name_fault(id);
         }
         let Route { from, to, .. } = route;
         for (id, _) in self.world.fault_registry().armed() {

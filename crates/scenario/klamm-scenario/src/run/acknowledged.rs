@@ -14,6 +14,7 @@ use klamm_world::{Fault, LogRecord, PartitionStatus, ReplicaStatus, World};
 
 use super::fates::NamedRecord;
 use super::rewrites::Rewrites;
+use super::touched::Touched;
 use crate::backend::Backend;
 use crate::report::{AffectedRecords, ChangedRecord, RecordChange, RecordStatus};
 
@@ -50,6 +51,8 @@ pub(super) enum RecordEvent {
 #[derive(Debug, Clone, Default)]
 pub(super) struct AcknowledgedRecords {
     partitions: SortedMap<TopicPartition, TrackedPartition>,
+    /// The partitions whose records have not been compared with their current logs.
+    due: Touched,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -131,8 +134,8 @@ impl AcknowledgedRecords {
     }
 
     /// Drops the comparisons with the parts of logs that a step has rewritten.
-    pub(super) fn forget(&mut self, rewrites: &Rewrites) {
-        for (partition, tracked) in &mut self.partitions {
+    pub(super) fn forget(&mut self, rewrites: &Rewrites, touched: &Touched) {
+        touched.visit(&mut self.partitions, |partition, tracked| {
             tracked.compared.retain(|broker, compared| {
                 let unchanged: i64 = rewrites.unchanged_below(partition, *broker);
                 if unchanged >= compared.log_end {
@@ -143,10 +146,17 @@ impl AcknowledgedRecords {
                 compared.log_end = unchanged;
                 compared.has_all_below.is_some_and(|end| end <= unchanged)
             });
-        }
+        });
+    }
+
+    /// Makes the next [`Self::take_changes`] compare the records of these partitions.
+    pub(super) fn compare_again(&mut self, touched: Touched) {
+        self.due.append(touched);
     }
 
     fn on_event(&mut self, world: &World, event: RecordEvent) {
+        let (RecordEvent::Sent(record) | RecordEvent::Acknowledged { record, .. }) = &event;
+        self.due.insert(&record.partition);
         match event {
             RecordEvent::Sent(record) => {
                 let tracked = self.partitions.entry(record.partition).or_default();
@@ -229,23 +239,27 @@ impl AcknowledgedRecords {
     /// Returns the changes since the last call.
     pub(super) fn take_changes(&mut self, world: &World) -> Vec<RecordChange> {
         let mut changes = Vec::new();
-        for (partition, tracked) in &mut self.partitions {
-            changes.extend(tracked.take_changes(world, partition));
-        }
+        std::mem::replace(&mut self.due, Touched::NONE).visit(&mut self.partitions, |partition, tracked| {
+            if !tracked.compare(world, partition, &mut changes) {
+                self.due.insert(partition);
+            }
+        });
         changes
     }
 }
 
 impl TrackedPartition {
-    fn take_changes(&mut self, world: &World, partition: &TopicPartition) -> Vec<RecordChange> {
-        let mut changes = Vec::new();
+    /// Compares the records with the leader's log, and adds their changes to `all`. Returns `false`
+    /// if that must be repeated although the log does not change.
+    fn compare(&mut self, world: &World, partition: &TopicPartition, all: &mut Vec<RecordChange>) -> bool {
+        let mut changes: Vec<RecordChange> = Vec::new();
         if world.active_controller().is_some() {
             for record in self.records[self.identified..].iter_mut().filter(|record| record.awaits_topic_id) {
                 record.sent.topic_id = topic_id(world, partition);
             }
             self.identified = self.records.len();
         }
-        let Some((version, status)) = current_leader(world, partition) else { return changes };
+        let Some((version, status)) = current_leader(world, partition) else { return false };
         let leader = version.leader;
         let previous: Option<Comparison> =
             self.compared.remove(&leader).filter(|compared| compared.holds_for(version, status.log_end));
@@ -261,7 +275,7 @@ impl TrackedPartition {
         };
         if first == self.records.len() {
             self.compared.insert(leader, comparison);
-            return changes;
+            return true;
         }
         let mut log = LeaderLog {
             status,
@@ -303,7 +317,8 @@ impl TrackedPartition {
         if is_final {
             self.compared.insert(leader, comparison);
         }
-        changes
+        all.append(&mut changes);
+        is_final
     }
 
     /// Returns the index of the first record whose status can have changed since the latest

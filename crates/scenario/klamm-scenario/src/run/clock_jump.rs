@@ -72,7 +72,7 @@ impl<T: Backend> Runner<T> {
     /// Gives the records of earlier `send` steps the real time to reach the brokers, so that they
     /// do not time out on their way.
     fn await_sent_records(&mut self, real_deadline: Duration) {
-        while self.producers.values().any(Producer::has_sent_records_in_flight)
+        while self.producers.active().values().any(Producer::has_sent_records_in_flight)
             && self.backend.real_time() < Some(real_deadline)
             && self.backend.await_response(RESPONSE_TIMEOUT)
         {
@@ -83,11 +83,11 @@ impl<T: Backend> Runner<T> {
     fn has_active_load(&self) -> bool {
         let is_active =
             |producer: &Producer| producer.load_end().is_some() || producer.pending_load_records() > 0;
-        self.producers.values().any(is_active)
+        self.producers.active().values().any(is_active)
     }
 
     fn has_load_in_flight(&self) -> bool {
-        self.producers.values().any(Producer::has_load_in_flight)
+        self.producers.active().values().any(Producer::has_load_in_flight)
     }
 
     /// Waits in real time for the responses to the loads' requests. Returns `false` if the step has
@@ -114,13 +114,18 @@ impl<T: Backend> Runner<T> {
 
     /// Returns the time at which a load sends its next record, or a blocked one is checked again.
     fn next_load_event(&self, pacing: &Pacing) -> Timestamp {
-        let has_pending_records = self.producers.values().any(|producer| producer.pending_load_records() > 0);
+        let has_pending_records =
+            self.producers.active().values().any(|producer| producer.pending_load_records() > 0);
         let next_check = match (self.has_load_in_flight(), has_pending_records) {
             (true, _) => pacing.resume_at,
             (false, true) => self.backend.now() + BLOCKED_JUMP,
             (false, false) => Timestamp::MAX,
         };
-        self.producers.values().filter_map(Producer::next_load_record_at).fold(next_check, Timestamp::min)
+        self.producers
+            .active()
+            .values()
+            .filter_map(Producer::next_load_record_at)
+            .fold(next_check, Timestamp::min)
     }
 
     fn report_outrun_load(&mut self, until: Timestamp) {

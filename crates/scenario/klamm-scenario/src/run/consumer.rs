@@ -73,6 +73,12 @@ enum State {
     Fetching(Ticket),
 }
 
+impl super::clients::Client for Consumer {
+    fn is_idle(&self) -> bool {
+        self.next_deadline().is_none() && self.results.is_empty()
+    }
+}
+
 impl Consumer {
     pub(crate) const fn new(client: u32, spec: ConsumerSpec, supplied: Arc<SuppliedRecords>) -> Self {
         Self {

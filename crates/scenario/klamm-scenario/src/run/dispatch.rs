@@ -285,11 +285,12 @@ impl<T: Backend> Runner<T> {
             .producers
             .get(client)
             .map_or(Duration::from_secs(120), |producer| producer.spec().delivery_timeout);
+        let pending = std::cell::Cell::new(records);
         let done = |runner: &Self| {
-            runner
-                .producers
-                .get(client)
-                .is_none_or(|producer| records.iter().all(|record| producer.outcome(record).is_some()))
+            let Some(producer) = runner.producers.get(client) else { return true };
+            let finished = pending.get().iter().take_while(|record| producer.outcome(record).is_some());
+            pending.set(&pending.get()[finished.count()..]);
+            pending.get().is_empty()
         };
         // Wait slightly longer, so that the client's own timeout expires first.
         let within = wait.within.map(|within| within + self.backend.tolerance());

@@ -61,7 +61,7 @@ impl<T: Backend> Runner<T> {
                 // A failed send of the scenario's own producer is a result, not a loss.
                 let is_own = |finding: &Finding| {
                     finding.failed_send().is_some()
-                        && finding.client.as_ref().is_some_and(|client| self.producers.contains_key(client))
+                        && finding.client.as_ref().is_some_and(|client| self.producers.get(client).is_some())
                 };
                 for finding in
                     findings.iter().filter(|finding| fate.is_shown_by(finding, partition) && !is_own(finding))
@@ -98,7 +98,7 @@ impl<T: Backend> Runner<T> {
         }
         let stored: SortedSet<_> =
             log.iter().filter_map(|record| Some(self.supplied.name_of(record.value.as_deref()?))).collect();
-        for producer in self.producers.values() {
+        for producer in self.producers.all().into_values() {
             let sent = producer.sent_without_acks(partition);
             lost.extend(sent.into_iter().filter(|name| !stored.contains(&Cow::Borrowed(name.as_str()))));
         }

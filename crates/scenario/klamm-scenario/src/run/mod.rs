@@ -6,6 +6,7 @@ pub(crate) mod analyzed;
 mod blocked;
 mod check;
 mod checkpoints;
+mod clients;
 mod clock_jump;
 mod connection_limit;
 mod consumer;
@@ -49,6 +50,7 @@ mod skipped;
 pub(crate) mod step_error;
 mod summary;
 mod symptoms;
+mod touched;
 mod tracked_state;
 mod txn;
 pub(crate) mod users;
@@ -67,6 +69,7 @@ use klamm_world::{Fault, LinkSettings};
 
 use self::acknowledged::AcknowledgedRecords;
 use self::blocked::BlockedPartitions;
+use self::clients::Clients;
 use self::consumer::Consumer;
 use self::faults::InjectedFault;
 use self::line_index::LineIndex;
@@ -76,6 +79,7 @@ use self::rejections::FinalErrors;
 use self::rewrites::Rewrites;
 use self::sasl::SaslBackend;
 use self::step_error::StepError;
+use self::touched::Touched;
 use self::tracked_state::TrackedState;
 use crate::SuppliedRecords;
 use crate::backend::Backend;
@@ -290,8 +294,8 @@ struct Runner<T> {
     trace_before: u64,
     /// The number of trace events covered by the timeline entries so far.
     traced: u64,
-    producers: SortedMap<String, Producer>,
-    consumers: SortedMap<String, Consumer>,
+    producers: Clients<Producer>,
+    consumers: Clients<Consumer>,
     next_client: u32,
     client_results: Vec<ClientResult>,
     acknowledged: AcknowledgedRecords,
@@ -377,8 +381,8 @@ impl<T: Backend> Runner<T> {
             started_at: Timestamp::ZERO,
             trace_before: 0,
             traced: 0,
-            producers: SortedMap::new(),
-            consumers: SortedMap::new(),
+            producers: Clients::new(),
+            consumers: Clients::new(),
             next_client: ADMIN_CLIENT + 1,
             client_results: Vec::new(),
             acknowledged: AcknowledgedRecords::default(),
@@ -444,7 +448,7 @@ impl<T: Backend> Runner<T> {
         self.lookups_in_step = 0;
         let mut failures = self.step(step);
         self.explain_step(step, &mut failures);
-        failures.extend(self.producers.values_mut().filter_map(Producer::take_load_failure));
+        failures.extend(self.producers.active_mut().filter_map(Producer::take_load_failure));
         self.find_blocked(step, self.backend.now().since(started_at), &failures);
         failures
     }
@@ -484,8 +488,8 @@ impl<T: Backend> Runner<T> {
 
     /// Like [`Runner::next_client`], for clients that were last polled at `now`.
     fn next_client_deadline_after(&self, now: Timestamp, until: Timestamp) -> Option<Timestamp> {
-        let clients = self.producers.values().filter_map(Producer::next_deadline);
-        let clients = clients.chain(self.consumers.values().filter_map(Consumer::next_deadline));
+        let clients = self.producers.active().values().filter_map(Producer::next_deadline);
+        let clients = clients.chain(self.consumers.active().values().filter_map(Consumer::next_deadline));
         // Work that was due by `now` has been done, or is waiting for something other than a timer.
         clients.filter(|at| *at > now && *at < until).min()
     }
@@ -512,9 +516,9 @@ impl<T: Backend> Runner<T> {
         self.report_idle_closes();
         let now: Timestamp = self.backend.now();
         let mut client_results: Vec<_> =
-            self.producers.values_mut().flat_map(|producer| producer.take_results(now)).collect();
+            self.producers.active_mut().flat_map(|producer| producer.take_results(now)).collect();
         client_results.append(&mut self.client_results);
-        client_results.extend(self.consumers.values_mut().filter_map(Consumer::take_background_result));
+        client_results.extend(self.consumers.active_mut().filter_map(Consumer::take_background_result));
         self.final_errors.add_results(&client_results);
         client_results
     }
@@ -528,17 +532,19 @@ impl<T: Backend> Runner<T> {
         let explained = self.backend.with_world(|world| self.changes.read(world, EventId(self.traced)));
         let has_all_events: bool = self.traced + trace.len() as u64 == self.recorded();
         let events: Option<&[TraceEvent]> = has_all_events.then_some(&trace[..]);
+        let mut touched = Touched::by(planned.map(|planned| &planned.step), events);
         self.backend.with_world(|world| {
             let rewrites = Rewrites::of(world, events);
             if !rewrites.is_empty() {
-                self.tracked.forget(&rewrites);
-                self.acknowledged.forget(&rewrites);
+                self.tracked.forget(&rewrites, &touched);
+                self.acknowledged.forget(&rewrites, &touched);
             }
         });
-        for producer in self.producers.values_mut() {
+        for producer in self.producers.active_mut() {
             self.acknowledged.on_events(&*self.backend, producer.take_record_events());
         }
-        let state = self.state_after_step(!failures.is_empty());
+        let state = self.state_after_step(!failures.is_empty(), &mut touched);
+        self.acknowledged.compare_again(touched);
         self.traced = self.recorded();
         let is_note = planned.is_some_and(|planned| matches!(planned.step, Step::Note(_)));
         // Reports show only the text of a note, so the next step gets the changes.
@@ -546,9 +552,12 @@ impl<T: Backend> Runner<T> {
             .then(|| self.backend.with_world(|world| self.acknowledged.take_changes(world)))
             .flatten();
         let mut record_results = Vec::new();
-        for producer in self.producers.values_mut() {
+        for producer in self.producers.active_mut() {
             record_results.extend(producer.take_record_results(&*self.backend));
         }
+        let client_results = self.take_client_results();
+        self.producers.set_idle_aside();
+        self.consumers.set_idle_aside();
         TimelineEntry {
             at: self.backend.now().since(self.started_at),
             started_at: self.started_at,
@@ -562,7 +571,7 @@ impl<T: Backend> Runner<T> {
             is_event: false,
             is_note,
             is_expectation: planned.is_some_and(|planned| matches!(planned.step, Step::Expect { .. })),
-            client_results: self.take_client_results(),
+            client_results,
             record_changes: changes.unwrap_or_default(),
             record_results,
             changes: explained.unwrap_or_default(),

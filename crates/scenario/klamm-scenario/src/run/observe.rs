@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_common::{NodeId, TopicPartition, is_internal_topic};
 use klamm_wire::Uuid;
 
-use super::{Runner, StateDetail, acknowledged};
+use super::{Runner, StateDetail, Touched, acknowledged};
 use crate::backend::Backend;
 use crate::report::{LogState, PartitionState, Record, State};
 
@@ -23,13 +23,14 @@ impl<T: Backend> Runner<T> {
         self.backend.with_world(|world| acknowledged::topic_id(world, partition)).flatten()
     }
 
-    /// Returns the state for a step's timeline entry.
-    pub(super) fn state_after_step(&mut self, has_failed: bool) -> State {
+    /// Returns the state for a step's timeline entry, and adds the partitions that have changed
+    /// without an event to `touched`.
+    pub(super) fn state_after_step(&mut self, has_failed: bool, touched: &mut Touched) -> State {
         if self.is_live {
             return self.snapshot();
         }
         let state: Option<State> = self.backend.with_world(|world| {
-            self.tracked.update(world);
+            self.tracked.update(world, touched);
             match self.states {
                 StateDetail::Full | StateDetail::FullUpTo { .. } => self.tracked.full(world),
                 StateDetail::Abbreviated => self.tracked.abbreviated(world, has_failed),

@@ -149,7 +149,7 @@ impl<T: Backend> Session<T> {
             played.ending = Ending::Unfired { line: line.unwrap_or_default() };
             on_step(self.runner.create_entry(None, failures));
         }
-        for (name, producer) in self.runner.producers.iter() {
+        for (name, producer) in self.runner.producers.all() {
             let short_load = |records| ShortLoad { producer: name.clone(), records };
             played.short_loads.extend(producer.load_cut_short_at().map(short_load));
         }

@@ -7,6 +7,7 @@ mod record_events;
 mod record_results;
 mod stalls;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,6 +22,7 @@ use self::java_defaults::LeaderCache;
 use self::load::Load;
 use self::record_results::Progress;
 use super::acknowledged::RecordEvent;
+use super::clients::Client;
 use super::requests;
 use super::result_lines::ResultLines;
 use super::step_error::StepError;
@@ -48,7 +50,7 @@ pub(crate) struct Producer {
     id_and_epoch: Option<ProducerIdAndEpoch>,
     sequences: SortedMap<TopicPartition, Sequences>,
     /// The batches that had no result after the latest poll, oldest first.
-    batches: Vec<Batch>,
+    batches: VecDeque<Batch>,
     /// The other batches, except for the load's, by the index of their first record.
     completed: SortedMap<usize, Batch>,
     /// The latest send of each record name.
@@ -149,6 +151,8 @@ struct Batch {
     /// The destination of the last request, and the deadline of a discovery request.
     last_broker: Option<NodeId>,
     request_deadline: Timestamp,
+    /// The index after the last record of its step, or 0 if it was queued alone.
+    step_end: usize,
     state: State,
     progress: Progress,
 }
@@ -189,6 +193,16 @@ enum State {
     Done(Outcome),
 }
 
+impl Client for Producer {
+    fn is_idle(&self) -> bool {
+        self.next_deadline().is_none() && self.unacked_requests.is_empty()
+    }
+
+    fn resume(&mut self, polled_at: Timestamp) {
+        self.polled_at = polled_at;
+    }
+}
+
 impl Producer {
     pub(crate) fn new(client: u32, spec: ProducerSpec, supplied: Arc<SuppliedRecords>) -> Self {
         Self {
@@ -197,7 +211,7 @@ impl Producer {
             client,
             id_and_epoch: None,
             sequences: SortedMap::new(),
-            batches: Vec::new(),
+            batches: VecDeque::new(),
             completed: SortedMap::new(),
             named: SortedMap::new(),
             load: Load::default(),
@@ -229,8 +243,10 @@ impl Producer {
             send.records.iter().map(|record| vec![record.clone()]).collect()
         };
         self.txn.used |= self.txn.open;
+        let step_end = self.record_count + send.records.len();
         for records in batches {
             self.enqueue(Batch {
+                step_end,
                 topic_id,
                 acks: send.acks.unwrap_or(self.spec.acks),
                 broker: send.broker,
@@ -267,6 +283,7 @@ impl Producer {
             delivery_deadline: now + self.spec.delivery_timeout,
             last_broker: None,
             request_deadline: now,
+            step_end: 0,
             state: State::Waiting(now),
             progress: Progress::default(),
         }
@@ -366,11 +383,12 @@ impl Producer {
     pub(crate) fn poll(&mut self, transport: &mut impl Transport) {
         self.polled_at = transport.now();
         self.send_load(transport.now());
-        for at in 0..self.batches.len() {
+        let mut at = 0;
+        while at < self.batches.len() {
             while self.advance_batch(at, transport) {}
-        }
-        for batch in self.batches.extract_if(.., |batch| matches!(batch.state, State::Done(_))) {
-            if !batch.is_load {
+            if !matches!(self.batches[at].state, State::Done(_)) {
+                at = self.next_unblocked(at);
+            } else if let Some(batch) = self.batches.remove(at).filter(|batch| !batch.is_load) {
                 self.completed.insert(batch.progress.index, batch);
             }
         }
@@ -395,9 +413,23 @@ impl Producer {
         });
     }
 
+    /// Returns the position of the next batch after `at` that can make progress. The batches of a
+    /// step wait for the first one that has not been sent, and expire together with it.
+    fn next_unblocked(&self, at: usize) -> usize {
+        let batch = &self.batches[at];
+        let is_queued = matches!(batch.state, State::Waiting(since) if since == batch.created);
+        if !is_queued || !batch.attempts.is_empty() {
+            return at + 1;
+        }
+        self.batches.partition_point(|other| other.progress.index < batch.step_end).max(at + 1)
+    }
+
     /// Returns the time of the next timer.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
-        let deadlines = self.batches.iter().filter_map(|batch| match &batch.state {
+        let exists = |at: &usize| *at < self.batches.len();
+        let unblocked =
+            std::iter::successors(Some(0).filter(exists), |at| Some(self.next_unblocked(*at)).filter(exists));
+        let deadlines = unblocked.map(|at| &self.batches[at]).filter_map(|batch| match &batch.state {
             // The batch waits for earlier ones. Its past backoff would hide their timers.
             State::Waiting(at) if self.spec.java_defaults && *at <= self.polled_at => {
                 Some(batch.delivery_deadline)
@@ -629,7 +661,7 @@ impl Producer {
     /// Returns `true` if a batch has to wait for earlier ones.
     fn is_blocked(&self, at: usize) -> bool {
         let batch = &self.batches[at];
-        self.batches[..at].iter().any(|earlier| earlier.to == batch.to && self.blocks(earlier, batch))
+        self.batches.range(..at).any(|earlier| earlier.to == batch.to && self.blocks(earlier, batch))
             || self.exceeds_in_flight_limit(at)
     }
 

@@ -61,7 +61,7 @@ impl<T: Backend> Runner<T> {
             let mut readers = vec![Reader::Group(group.to_owned().into())];
             for reach in world.history().readers_of(world, &partition).connections {
                 let Identity { client_id, host } = reach.identity;
-                if *host != Host::Simulated && !self.consumers.contains_key(&**client_id) {
+                if *host != Host::Simulated && self.consumers.get(client_id).is_none() {
                     readers.extend(reach.readers);
                 }
             }

@@ -141,15 +141,18 @@ impl<T: Backend> Session<T> {
     pub fn poll(&mut self) -> bool {
         let now = self.runner.backend.now();
         self.runner.tick(now);
-        let producers = self.runner.producers.values().any(|producer| producer.next_deadline().is_some());
-        producers || self.runner.consumers.values().any(|consumer| consumer.next_deadline().is_some())
+        let producers =
+            self.runner.producers.active().values().any(|producer| producer.next_deadline().is_some());
+        producers
+            || self.runner.consumers.active().values().any(|consumer| consumer.next_deadline().is_some())
     }
 
     /// Returns the time until the clients' next timer, but at most `limit`.
     pub fn time_to_next_timer(&self, limit: Duration) -> Duration {
         let now = self.runner.backend.now();
-        let producers = self.runner.producers.values().filter_map(Producer::next_deadline);
-        let deadlines = producers.chain(self.runner.consumers.values().filter_map(Consumer::next_deadline));
+        let producers = self.runner.producers.active().values().filter_map(Producer::next_deadline);
+        let deadlines =
+            producers.chain(self.runner.consumers.active().values().filter_map(Consumer::next_deadline));
         deadlines.map(|at| at.since(now)).fold(limit, Duration::min)
     }
 
@@ -185,8 +188,8 @@ impl<T: Backend> Session<T> {
         self.runner.clear_faults();
         self.runner.end_shares();
         self.runner.end_members();
-        self.runner.producers.clear();
-        self.runner.consumers.clear();
+        self.runner.producers = super::Clients::new();
+        self.runner.consumers = super::Clients::new();
         self.runner.acknowledged = AcknowledgedRecords::default();
         self.runner.backend.disconnect_all();
         self.names = Symbols::default();

@@ -130,7 +130,7 @@ impl<T: Backend> Runner<T> {
 
     /// Returns the time at which each running load ends.
     fn load_ends(&self) -> impl Iterator<Item = Timestamp> {
-        self.producers.values().filter_map(Producer::load_end)
+        self.producers.active().values().filter_map(Producer::load_end)
     }
 
     fn time_until(&self, deadline: Timestamp) -> Duration {

@@ -2,7 +2,7 @@
 
 use klamm_common::TopicPartition;
 use klamm_diagnosis::explain::{Explain as _, Explanation, Fact, Outage, Question, blockers};
-use klamm_sorted::SortedSet;
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::blocked::{CURRENT_STATE, causes_of};
 use super::producer::Producer;
@@ -15,6 +15,8 @@ use crate::report::{BlockedAlike, Stall, Summary};
 const MAX_BLOCKED: usize = 3;
 /// The number of outages that are explained. Each explanation searches the trace.
 const MAX_EXPLAINED: usize = 20;
+/// The number of a group's members that are explained one by one. Each explanation covers the group.
+const MAX_MEMBERS: usize = 20;
 /// The number of entries that get an experiment.
 const MAX_EXPERIMENTS: usize = 3;
 /// The number of a client's questions that are tried for an experiment.
@@ -55,7 +57,7 @@ impl<T: Backend> Runner<T> {
         if let Some(balance) = summary.leaders.as_mut().filter(|balance| balance.is_unbalanced()) {
             balance.explanation = self.explain_balance();
         }
-        for producer in self.producers.values() {
+        for producer in self.producers.all().into_values() {
             summary.loads.extend(producer.load_summary(self.started_at, self.backend.now()));
         }
         let entries = self.blocked_partitions();
@@ -145,10 +147,17 @@ impl<T: Backend> Runner<T> {
     /// `known_causes` account for them.
     fn add_stalled_clients(&self, summary: &mut Summary, known_causes: &[Fact], draft: &mut Draft) {
         let mut stalled: Vec<(&String, Explanation)> = Vec::new();
-        for (name, producer) in &self.producers {
+        for (name, producer) in self.producers.all() {
             stalled.extend(self.explain_producer(name, producer).map(|explanation| (name, explanation)));
         }
+        let mut explained: SortedMap<&str, usize> = SortedMap::new();
         for (name, group) in self.members.running() {
+            if let Some(count) = group.map(|group| explained.entry(group).or_default()) {
+                *count += 1;
+                if *count > MAX_MEMBERS {
+                    continue;
+                }
+            }
             let Some(explanation) = self.explain_client(name) else { continue };
             let is_idle = |fact: &Fact| matches!(fact, Fact::Unassigned { .. } | Fact::StartedAtEnd { .. });
             if explanation.facts().any(is_idle) {

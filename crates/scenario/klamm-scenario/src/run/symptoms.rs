@@ -53,7 +53,7 @@ impl<T: Backend> Runner<T> {
     /// Returns what the clients need that keep running between steps.
     pub(super) fn background_symptoms(&self) -> Vec<Symptom> {
         let mut symptoms = Vec::new();
-        for (name, producer) in &self.producers {
+        for (name, producer) in self.producers.active() {
             let partitions = Vec::from_iter(producer.pending_partitions());
             if !partitions.is_empty() {
                 symptoms.extend(self.producer_symptoms(name, &partitions));

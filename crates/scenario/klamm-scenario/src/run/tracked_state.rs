@@ -2,12 +2,14 @@
 
 use std::ops::Range;
 
-use klamm_common::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition, is_internal_topic};
+use klamm_metadata::Provenance;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::{PartitionStatus, ReplicaStatus, World};
 
 use super::acknowledged::brokers_with_disk_faults;
 use super::rewrites::Rewrites;
+use super::touched::Touched;
 use crate::report::indexed_log::IndexedLog;
 use crate::report::state::{offline_replicas, records_from};
 use crate::report::{
@@ -20,6 +22,12 @@ pub(super) struct TrackedState {
     partitions: SortedMap<TopicPartition, TrackedPartition>,
     /// Whether the latest update has removed a partition.
     has_lost_partition: bool,
+    /// The partitions that the latest update may have changed.
+    changed: Vec<TopicPartition>,
+    /// The partitions that can change without an event, because a replica is behind or unreliable.
+    unsettled: Vec<TopicPartition>,
+    /// The version of the metadata at the latest update, if there has been one.
+    metadata: Option<Provenance>,
 }
 
 #[derive(Debug, Clone)]
@@ -31,8 +39,6 @@ struct TrackedPartition {
     /// The offsets at which the copies of two logs are known to be equal.
     equal: SortedMap<[NodeId; 2], Range<i64>>,
     difference: Option<LogDifference>,
-    /// Whether the latest update may have changed the partition.
-    is_changed: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -48,34 +54,63 @@ struct LogCopy {
 
 impl TrackedState {
     /// Drops the parts of the copies that a step has rewritten.
-    pub(super) fn forget(&mut self, rewrites: &Rewrites) {
-        for (name, partition) in &mut self.partitions {
+    pub(super) fn forget(&mut self, rewrites: &Rewrites, touched: &Touched) {
+        touched.visit(&mut self.partitions, |name, partition| {
             for broker in Vec::from_iter(partition.logs.keys().copied()) {
                 partition.truncate(broker, rewrites.unchanged_below(name, broker));
             }
-        }
+        });
     }
 
     /// Reads the changes since the last update.
-    pub(super) fn update(&mut self, world: &World) {
+    pub(super) fn update(&mut self, world: &World, touched: &mut Touched) {
+        self.add_untraced(world, touched);
+        let names: Vec<TopicPartition> = match touched {
+            Touched::All => PartitionSelection::default().partitions(world),
+            Touched::Only(names) => {
+                names.iter().filter(|name| !is_internal_topic(&name.topic)).cloned().collect()
+            }
+        };
         let faulty: SortedSet<NodeId> = brokers_with_disk_faults(world);
-        let mut existing: Vec<TopicPartition> = Vec::new();
-        for name in PartitionSelection::default().partitions(world) {
-            let Some(status) = world.last_known_partition(&name) else { continue };
-            let offline: Vec<NodeId> = offline_replicas(world, &name, &status);
-            let is_new: bool = !self.partitions.contains_key(&name);
+        self.changed.clear();
+        for name in &names {
+            let Some(status) = world.last_known_partition(name) else { continue };
+            let offline: Vec<NodeId> = offline_replicas(world, name, &status);
+            let is_new: bool = !self.partitions.contains_key(name);
             let tracked =
                 self.partitions.entry(name.clone()).or_insert_with(|| TrackedPartition::new(status.clone()));
-            tracked.is_changed = is_new || !tracked.is_current(&status, &offline, &faulty);
-            if tracked.is_changed {
+            if is_new || !tracked.is_current(&status, &offline, &faulty) {
                 tracked.offline = offline;
-                tracked.read(world, &name, status, &faulty);
+                tracked.read(world, name, status, &faulty);
+                self.changed.push(name.clone());
             }
-            existing.push(name);
+            if !tracked.is_settled() {
+                self.unsettled.push(name.clone());
+            }
         }
-        self.has_lost_partition = existing.len() < self.partitions.len();
+        self.has_lost_partition = matches!(touched, Touched::All) && names.len() < self.partitions.len();
         if self.has_lost_partition {
-            self.partitions.retain(|name, _| existing.binary_search(name).is_ok());
+            self.partitions.retain(|name, _| names.binary_search(name).is_ok());
+        }
+    }
+
+    /// Adds the partitions that may have changed without an event.
+    fn add_untraced(&mut self, world: &World, touched: &mut Touched) {
+        for name in self.unsettled.drain(..) {
+            touched.insert(&name);
+        }
+        let image = world.last_known_metadata();
+        let earlier = std::mem::replace(&mut self.metadata, image.map(|image| image.provenance));
+        let Some(image) = image.filter(|_| earlier.is_some()) else { return *touched = Touched::All };
+        if earlier == self.metadata {
+            return;
+        }
+        for (name, tracked) in &self.partitions {
+            match image.topics.partition_by_name(&name.topic, name.partition) {
+                None => return *touched = Touched::All,
+                Some(current) if current.partition_epoch == tracked.status.partition_epoch => {}
+                Some(_) => touched.insert(name),
+            }
         }
     }
 
@@ -99,10 +134,12 @@ impl TrackedState {
     pub(super) fn abbreviated(&self, world: &World, all: bool) -> State {
         let mut state: State = State::of_nodes(world);
         state.omits_unchanged = !all && !self.has_lost_partition;
-        for (name, tracked) in &self.partitions {
-            if tracked.is_changed || !state.omits_unchanged {
-                state.partitions.insert(name.clone(), tracked.without_records());
-            }
+        let names = match state.omits_unchanged {
+            true => Vec::from_iter(&self.changed),
+            false => Vec::from_iter(self.partitions.keys()),
+        };
+        for name in names {
+            state.partitions.insert(name.clone(), self.partitions[name].without_records());
         }
         state
     }
@@ -127,7 +164,6 @@ impl TrackedPartition {
             logs: SortedMap::new(),
             equal: SortedMap::new(),
             difference: None,
-            is_changed: true,
         }
     }
 
@@ -137,6 +173,14 @@ impl TrackedPartition {
             !faulty.contains(broker) && self.logs.get(broker).is_some_and(is_complete)
         };
         self.status == *status && self.offline == offline && status.logs.iter().all(has_copy)
+    }
+
+    /// Returns `true` if all replicas have the same offsets, and their copies are reliable.
+    fn is_settled(&self) -> bool {
+        let PartitionStatus { logs, replicas, .. } = &self.status;
+        logs.len() == replicas.len()
+            && logs.values().all(|log| Some(log) == logs.values().next())
+            && self.logs.values().all(|copy| !copy.is_unreliable)
     }
 
     /// Drops the records of a copy from an offset on.

@@ -107,11 +107,11 @@ impl<T: Backend> Runner<T> {
 
     /// Lets all clients make as much progress as is possible now.
     pub(super) fn poll_clients(&mut self) {
-        for producer in self.producers.values_mut() {
+        for producer in self.producers.for_poll(self.backend.now()) {
             producer.poll(&mut self.backend);
             self.acknowledged.on_events(&*self.backend, producer.take_record_events());
         }
-        for consumer in self.consumers.values_mut() {
+        for consumer in self.consumers.for_poll(self.backend.now()) {
             consumer.poll(&mut self.backend);
             self.client_results.extend(consumer.take_results());
         }

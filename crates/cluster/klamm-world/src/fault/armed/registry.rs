@@ -74,8 +74,13 @@ impl Registry {
     }
 
     /// Iterates over the paths on which any fault has fired, by fault.
-    pub fn hits(&self) -> impl Iterator<Item = (FaultId, &Path, &Hit)> {
+    pub fn hits(&self) -> impl DoubleEndedIterator<Item = (FaultId, &Path, &Hit)> {
         self.all.iter().flat_map(|(id, entry)| entry.hits.iter().map(|(path, hit)| (*id, path, hit)))
+    }
+
+    /// Like [`Registry::hits`], for the faults that are armed.
+    pub fn armed_hits(&self) -> impl Iterator<Item = (FaultId, &Path, &Hit)> {
+        self.armed.iter().flat_map(|id| self.all[id].hits.iter().map(|(path, hit)| (*id, path, hit)))
     }
 
     /// Makes an immediate fault count as unfired. Its `FaultFired` event remains, because the

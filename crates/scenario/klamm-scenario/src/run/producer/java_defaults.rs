@@ -116,7 +116,7 @@ impl Producer {
 
     /// Counts the earlier batches of a batch's partition that have no result yet.
     fn pending_before(&self, at: usize) -> usize {
-        let of_partition = self.batches[..at].iter().filter(|earlier| earlier.to == self.batches[at].to);
+        let of_partition = self.batches.range(..at).filter(|earlier| earlier.to == self.batches[at].to);
         of_partition.filter(|earlier| !matches!(earlier.state, State::Done(_))).count()
     }
 }

@@ -78,7 +78,7 @@ impl Producer {
             }
         }
         self.record_count += batch.records.len();
-        self.batches.push(batch);
+        self.batches.push_back(batch);
     }
 
     /// Notes the final result of a batch.
@@ -152,7 +152,7 @@ impl Producer {
             State::AwaitingProduce(..) => "Produce",
         };
         let broker = batch.last_broker?;
-        let is_queued = self.batches[..at].iter().any(|earlier| {
+        let is_queued = self.batches.range(..at).any(|earlier| {
             matches!(earlier.state, State::AwaitingProduce(..)) && earlier.last_broker == Some(broker)
         });
         let detail =

@@ -54,7 +54,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [http, internal, records, request, sasl, scenario, schema, script]
+        target: [http, internal, recording, records, request, sasl, scenario, schema, script]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env:
@@ -80,8 +80,9 @@ jobs:
           corpus=("tests/fuzz/corpus/$TARGET")
           mkdir -p "${corpus[0]}"
           if [ "$TARGET" = scenario ]; then corpus+=(scenarios); fi
+          if [ "$TARGET" = recording ]; then cp crates/cluster/klamm-world/src/recording/format-4.rec "${corpus[0]}"; fi
           cargo fuzz run --fuzz-dir tests/fuzz "$TARGET" "${corpus[@]}" -- \
-            -max_total_time=900 -malloc_limit_mb=160 -rss_limit_mb=1024
+            -max_total_time=900 -timeout=60 -malloc_limit_mb=160 -rss_limit_mb=1024
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
@@ -114,3 +115,14 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install --yes valgrind
       - name: Compare the instruction counts with the last release
         run: cargo xtask bench --instructions --rounds 5
+
+  growth:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: Swatinem/rust-cache@v2
+      - name: Check that ten times the size costs at most 13 times as much
+        run: ulimit -Sn hard && cargo xtask bench --growth

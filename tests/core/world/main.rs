@@ -1,6 +1,7 @@
 //! Integration tests of whole clusters in simulated time.
 
 mod coordinator_min_isr;
+mod corrupt_recordings;
 mod determinism;
 mod durability;
 mod faults;

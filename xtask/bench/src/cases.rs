@@ -14,6 +14,7 @@ use crate::compaction;
 use crate::coordinators::{classic, commits as offsets, consumer_protocol, transactions};
 use crate::cpu_noise::CpuNoise;
 use crate::cpu_time::CpuTime;
+use crate::free_memory;
 use crate::in_process;
 use crate::latency_probe;
 use crate::load::{self, Shape};
@@ -259,14 +260,16 @@ fn produce(target: Target, running: &Running, scale: Scale, samples: &mut Sample
     ] {
         let leaders = warm(target, running, topic)?;
         load::produce(&leaders, topic.name, one_kib(acks), scale.batches / 4)?;
+        let bytes = scale.batches * 16 * 1024;
+        free_memory::prepare(bytes);
         let took = load::produce(&leaders, topic.name, one_kib(acks), scale.batches)?;
-        let bytes = scale.batches as f64 * 16.0 * 1024.0;
-        samples.add(target, row, "MB/s", bytes / took.as_secs_f64() / 1e6);
+        samples.add(target, row, "MB/s", bytes as f64 / took.as_secs_f64() / 1e6);
         done(target, running, topic)?;
     }
 
     let leaders = warm(target, running, SMALL)?;
     load::produce(&leaders, SMALL.name, SMALL_BATCHES, scale.small_batches / 4)?;
+    free_memory::prepare(scale.small_batches * SMALL_BATCHES.value);
     let took = load::produce(&leaders, SMALL.name, SMALL_BATCHES, scale.small_batches)?;
     let rate = scale.small_batches as f64 / took.as_secs_f64() / 1e3;
     samples.add(target, "produce 1-record batches of 100 B, acks=all, 3 replicas", "k/s", rate);

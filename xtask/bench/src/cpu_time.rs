@@ -23,6 +23,18 @@ impl CpuTime {
         Ok(threads.filter_map(|thread| Self::by_thread(&thread.path()).ok()).sum())
     }
 
+    /// Returns the time that a process has spent on a CPU.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn including_exited_threads(pid: u32) -> Result<Duration> {
+        let process = nix::unistd::Pid::from_raw(pid.try_into()?);
+        Ok(nix::time::ClockId::pid_cpu_clock_id(process)?.now()?.into())
+    }
+
+    #[cfg(not(target_os = "linux"))]
+    pub(crate) fn including_exited_threads(_: u32) -> Result<Duration> {
+        anyhow::bail!("measuring CPU time needs Linux")
+    }
+
     /// Returns the times of the calling thread.
     pub(crate) fn by_this_thread() -> Result<Self> {
         Self::by_thread(Path::new("/proc/thread-self"))

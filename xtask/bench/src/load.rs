@@ -35,6 +35,10 @@ pub(crate) struct Shape {
 
 impl Shape {
     fn prepare(self, topic: &str, partition: i32) -> Result<Prepared> {
+        produce_request(topic, partition, self.acks, self.batch()?)
+    }
+
+    fn batch(self) -> Result<RecordBatch> {
         let mut builder = BatchBuilder::new();
         let value = vec![0x6b; self.value];
         let now =
@@ -42,8 +46,7 @@ impl Shape {
         for _ in 0..self.records {
             builder.push(now, None, Some(&value), &[]);
         }
-        let batch = builder.build().map_err(|e| anyhow::anyhow!("{e}"))?;
-        produce_request(topic, partition, self.acks, batch)
+        builder.build().map_err(|e| anyhow::anyhow!("{e}"))
     }
 }
 
@@ -54,6 +57,10 @@ pub(crate) fn produce_request(
     acks: i16,
     batch: RecordBatch,
 ) -> Result<Prepared> {
+    Prepared::new(ApiKey::Produce, PRODUCE, &produce_of(topic, partition, acks, batch))
+}
+
+fn produce_of(topic: &str, partition: i32, acks: i16, batch: RecordBatch) -> RequestKind {
     let records = [batch.head, batch.body].concat().into();
     let data = PartitionProduceData::default().with_index(partition).with_records(Some(records));
     let topic = TopicProduceData::default()
@@ -61,7 +68,7 @@ pub(crate) fn produce_request(
         .with_partition_data(vec![data]);
     let request =
         ProduceRequest::default().with_acks(acks).with_timeout_ms(30_000).with_topic_data(vec![topic]);
-    Prepared::new(ApiKey::Produce, PRODUCE, &RequestKind::Produce(request))
+    RequestKind::Produce(request)
 }
 
 fn check_produced(response: &ResponseKind) -> Result<i64> {
@@ -85,6 +92,18 @@ pub(crate) fn try_produce(address: &str, topic: &str, partition: i32) -> Result<
     let mut connection = Connection::open(address)?;
     connection.send(&[&prepared])?;
     check_produced(&connection.receive_for(&prepared)?)
+}
+
+/// Produces one record to a topic's first partition on an open connection, without retries.
+pub(crate) fn produce_on(connection: &mut Connection, topic: &str) -> Result<i64> {
+    let request = produce_of(topic, 0, ONE_RECORD.acks, ONE_RECORD.batch()?);
+    check_produced(&connection.call(ApiKey::Produce, PRODUCE, &request)?)
+}
+
+/// Fetches only the first batch of a topic's first partition.
+pub(crate) fn fetch_first(connection: &mut Connection, topic: &str) -> Result<()> {
+    let request = RequestKind::Fetch(fetch_of(topic, &[(0, 0)], 0).with_max_bytes(1));
+    fetched(connection.call(ApiKey::Fetch, FETCH, &request)?).map(drop)
 }
 
 /// Produces one record, retrying while the cluster starts, and returns its offset.
@@ -164,6 +183,10 @@ pub(crate) fn pump(
 }
 
 fn fetch_request(topic: &str, partitions: &[(i32, i64)], max_wait_ms: i32) -> Result<Prepared> {
+    Prepared::new(ApiKey::Fetch, FETCH, &RequestKind::Fetch(fetch_of(topic, partitions, max_wait_ms)))
+}
+
+fn fetch_of(topic: &str, partitions: &[(i32, i64)], max_wait_ms: i32) -> FetchRequest {
     let partitions = partitions
         .iter()
         .map(|(partition, offset)| {
@@ -173,7 +196,7 @@ fn fetch_request(topic: &str, partitions: &[(i32, i64)], max_wait_ms: i32) -> Re
                 .with_partition_max_bytes(1 << 20)
         })
         .collect();
-    let request = FetchRequest::default()
+    FetchRequest::default()
         .with_replica_id(BrokerId(-1))
         .with_max_wait_ms(max_wait_ms)
         .with_min_bytes(1)
@@ -184,8 +207,7 @@ fn fetch_request(topic: &str, partitions: &[(i32, i64)], max_wait_ms: i32) -> Re
             FetchTopic::default()
                 .with_topic(TopicName(StrBytes::from_string(topic.to_owned())))
                 .with_partitions(partitions),
-        ]);
-    Prepared::new(ApiKey::Fetch, FETCH, &RequestKind::Fetch(request))
+        ])
 }
 
 fn fetched(response: ResponseKind) -> Result<FetchResponse> {

@@ -11,6 +11,8 @@ mod coordinators;
 mod cpu_noise;
 mod cpu_time;
 mod explored_test;
+mod free_memory;
+mod growth;
 mod in_process;
 mod instructions;
 mod latency_probe;
@@ -78,6 +80,10 @@ struct Arguments {
     /// Compare explorations and a test suite in real and in virtual time. This takes 40 minutes.
     #[arg(long, conflicts_with_all = ["only", "parts", "quick", "sim", "instructions", "gaps", "testing", "waits", "soak"])]
     virtual_time: bool,
+    /// Check that ten times the size costs at most 13 times the CPU time and memory. FILTER selects
+    /// by a part of a name, such as `groups/sockets`.
+    #[arg(long, value_name = "FILTER", num_args = 0..=1, default_missing_value = "", exclusive = true)]
+    growth: Option<String>,
     /// Run as the test that `--testing` explores, for this many milliseconds.
     #[arg(long, hide = true)]
     explored_test: Option<u64>,
@@ -100,6 +106,11 @@ fn main() -> Result<()> {
     let klamm = std::env::current_exe()?.with_file_name("klamm");
     if arguments.instructions || !arguments.binaries.is_empty() {
         return compare_instructions(&arguments, &root, klamm);
+    }
+    if let Some(filter) = &arguments.growth {
+        let growth = growth::Growth::measure(&klamm, filter)?;
+        println!("{}", growth.table);
+        return growth.check();
     }
     let own_table = if arguments.soak {
         Some(("--soak --write", soak::measure(&klamm, arguments.quick)?))

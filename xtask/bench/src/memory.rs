@@ -17,6 +17,11 @@ pub(crate) fn peak_kib() -> Result<u64> {
     field("self", "VmHWM:")
 }
 
+/// Returns the most resident memory that a process has had, in KiB.
+pub(crate) fn peak_kib_of(pid: u32) -> Result<u64> {
+    field(&pid.to_string(), "VmHWM:")
+}
+
 /// Resets the peak resident memory.
 pub(crate) fn reset_peak() -> Result<()> {
     std::fs::write("/proc/self/clear_refs", "5").context("cannot reset the peak of resident memory")

@@ -10,6 +10,8 @@ use kafka_protocol::messages::{RequestHeader, ResponseHeader};
 use kafka_protocol::protocol::{Decodable, Encodable, StrBytes};
 use klamm_wire::messages::{ApiKey, RequestKind, ResponseKind};
 
+/// The `client.id` of all connections without a name.
+pub(crate) const CLIENT_ID: &str = "klamm-bench";
 const DEADLINE: Duration = Duration::from_secs(60);
 
 /// One connection to one broker.
@@ -17,6 +19,8 @@ pub(crate) struct Connection {
     stream: TcpStream,
     reader: BufReader<TcpStream>,
     correlation: i32,
+    /// The `client.id` of [`Connection::call`].
+    client_id: StrBytes,
 }
 
 /// A request that was encoded once and is sent many times under new correlation ids.
@@ -31,7 +35,11 @@ pub(crate) struct Prepared {
 
 impl Prepared {
     pub(crate) fn new(api: ApiKey, version: i16, request: &RequestKind) -> Result<Self> {
-        let frame = encode(api, version, 0, request)?;
+        Self::from_client(StrBytes::from_static_str(CLIENT_ID), api, version, request)
+    }
+
+    fn from_client(client_id: StrBytes, api: ApiKey, version: i16, request: &RequestKind) -> Result<Self> {
+        let frame = encode(client_id, api, version, request)?;
         let mut head = [0; 8];
         head.copy_from_slice(&frame[..8]);
         Ok(Self { head, tail: frame.slice(12..), api, version })
@@ -43,14 +51,13 @@ impl Prepared {
     }
 }
 
-fn encode(api: ApiKey, version: i16, correlation: i32, request: &RequestKind) -> Result<Bytes> {
+fn encode(client_id: StrBytes, api: ApiKey, version: i16, request: &RequestKind) -> Result<Bytes> {
     let mut frame = BytesMut::new();
     frame.put_i32(0);
     RequestHeader::default()
         .with_request_api_key(api as i16)
         .with_request_api_version(version)
-        .with_correlation_id(correlation)
-        .with_client_id(Some(StrBytes::from_static_str("klamm-bench")))
+        .with_client_id(Some(client_id))
         .encode(&mut frame, klamm_wire::messages::request_header_version(api, version))?;
     request.encode(&mut frame, version)?;
     let length = i32::try_from(frame.len() - 4)?;
@@ -68,13 +75,18 @@ impl Connection {
         Self::with_buffer(address, 1 << 12)
     }
 
+    /// Opens a small connection with its own `client.id`.
+    pub(crate) fn named(address: &str, client_id: &str) -> Result<Self> {
+        Ok(Self { client_id: StrBytes::from_string(client_id.to_owned()), ..Self::small(address)? })
+    }
+
     fn with_buffer(address: &str, bytes: usize) -> Result<Self> {
         let stream = TcpStream::connect(address).with_context(|| format!("cannot connect to {address}"))?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(DEADLINE))?;
         stream.set_write_timeout(Some(DEADLINE))?;
         let reader = BufReader::with_capacity(bytes, stream.try_clone()?);
-        Ok(Self { stream, reader, correlation: 0 })
+        Ok(Self { stream, reader, correlation: 0, client_id: StrBytes::from_static_str(CLIENT_ID) })
     }
 
     /// Sends prepared requests back to back, in as few system calls as the socket takes.
@@ -122,9 +134,14 @@ impl Connection {
         decode(request.api, request.version, frame)
     }
 
+    /// Encodes a request with this connection's `client.id`.
+    pub(crate) fn prepare(&self, api: ApiKey, version: i16, request: &RequestKind) -> Result<Prepared> {
+        Prepared::from_client(self.client_id.clone(), api, version, request)
+    }
+
     /// One request and its response.
     pub(crate) fn call(&mut self, api: ApiKey, version: i16, request: &RequestKind) -> Result<ResponseKind> {
-        let prepared = Prepared::new(api, version, request)?;
+        let prepared = self.prepare(api, version, request)?;
         self.send(&[&prepared])?;
         self.receive_for(&prepared)
     }

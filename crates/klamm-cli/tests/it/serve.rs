@@ -227,10 +227,13 @@ fn recording_replays_to_the_same_final_state() {
     let at = recording.windows(5).position(|bytes| bytes == b"three").unwrap();
     recording[at] ^= 1;
     std::fs::write(file, recording).unwrap();
-    let output = klamm(&["replay", file]);
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{stderr}");
-    assert!(stderr.contains(" of the recording is corrupt: "), "{stderr}");
+    let page = format!("{file}.html");
+    for command in [&["replay", file][..], &["findings", file], &["view", "--output", &page, file]] {
+        let output = klamm(command);
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{stderr}");
+        assert!(stderr.contains(" of the recording is corrupt: "), "{stderr}");
+    }
 }
 
 #[test]

@@ -4,32 +4,37 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use bytes::{BufMut, Bytes, BytesMut};
-use kafka_protocol::protocol::StrBytes;
+use kafka_protocol::messages::consumer_protocol_assignment::{ConsumerProtocolAssignment, TopicPartition};
+use kafka_protocol::protocol::{Encodable as _, StrBytes};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::join_group_request::JoinGroupRequestProtocol;
 use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use klamm_wire::messages::{
     ApiKey, DescribeGroupsRequest, GroupId, HeartbeatRequest, JoinGroupRequest, JoinGroupResponse,
-    RequestKind, ResponseKind, SyncGroupRequest,
+    LeaveGroupRequest, RequestKind, ResponseKind, SyncGroupRequest, TopicName,
 };
 
-use super::{Kind, READY, RETRY, find, text, until};
+use super::{Kind, READY, RETRY, commits, find, text, until};
 use crate::wire::{Connection, Prepared};
 
 const JOIN: i16 = 5;
 const SYNC: i16 = 3;
 const HEARTBEAT: i16 = 3;
+const LEAVE: i16 = 1;
+/// A `ConsumerProtocolAssignment` without partitions.
+const NO_PARTITIONS: &[u8] = &[0, 0, 0, 0, 0, 0, 255, 255, 255, 255];
 const GROUP: &str = "bench-classic";
 
 /// Creates a stable group of `size` members, adds one, and returns the time until all have their
 /// assignment. Members do not wait for the heartbeat interval.
 pub(crate) fn rebalance(bootstrap: &str, topic: &str, size: usize) -> Result<Duration> {
     let coordinator = find(bootstrap, GROUP, Kind::Group)?;
-    let mut members: Vec<Member> =
-        (0..size).map(|_| Member::new(&coordinator, topic)).collect::<Result<_>>()?;
+    let mut members: Vec<Member> = (0..size)
+        .map(|_| Member::new(Connection::small(&coordinator)?, GROUP, topic))
+        .collect::<Result<_>>()?;
     settle(&coordinator, &mut members)?;
     // Create it only now: a group waits for pending members that have an ID but have not joined.
-    let newcomer = Member::new(&coordinator, topic)?;
+    let newcomer = Member::new(Connection::small(&coordinator)?, GROUP, topic)?;
 
     let start = Instant::now();
     members.push(newcomer);
@@ -39,12 +44,45 @@ pub(crate) fn rebalance(bootstrap: &str, topic: &str, size: usize) -> Result<Dur
     for member in others {
         member.send_join()?;
     }
-    finish(&mut members)?;
+    finish(&mut members, NO_PARTITIONS)?;
     Ok(start.elapsed())
+}
+
+/// Joins a group as its only member, calls `fetch`, commits the first partition and leaves.
+pub(crate) fn consume_alone(
+    bootstrap: &str,
+    group: &str,
+    client_id: &str,
+    topic: &str,
+    fetch: impl FnOnce() -> Result<()>,
+) -> Result<()> {
+    let connection = Connection::named(&find(bootstrap, group, Kind::Group)?, client_id)?;
+    let mut member = Member::new(connection, group, topic)?;
+    let partitions = TopicPartition::default().with_topic(TopicName(text(topic))).with_partitions(vec![0]);
+    let mut assignment = BytesMut::new();
+    assignment.put_i16(0);
+    ConsumerProtocolAssignment::default()
+        .with_assigned_partitions(vec![partitions])
+        .encode(&mut assignment, 0)?;
+    member.send_join()?;
+    finish(std::slice::from_mut(&mut member), &assignment)?;
+    fetch()?;
+    let commit = commits::commit_of(group, topic)
+        .with_generation_id_or_member_epoch(member.generation)
+        .with_member_id(member.id.clone());
+    let leave = LeaveGroupRequest::default().with_group_id(member.group).with_member_id(member.id);
+    for response in [
+        member.connection.call(ApiKey::OffsetCommit, commits::VERSION, &RequestKind::OffsetCommit(commit))?,
+        member.connection.call(ApiKey::LeaveGroup, LEAVE, &RequestKind::LeaveGroup(leave))?,
+    ] {
+        ensure!(response.error_codes().iter().all(|code| *code == 0), "a request failed: {response:?}");
+    }
+    Ok(())
 }
 
 struct Member {
     connection: Connection,
+    group: GroupId,
     id: StrBytes,
     generation: i32,
     subscription: Bytes,
@@ -52,8 +90,8 @@ struct Member {
 }
 
 impl Member {
-    /// Connects, and fetches its member id (KIP-394).
-    fn new(coordinator: &str, topic: &str) -> Result<Self> {
+    /// Fetches its member id (KIP-394).
+    fn new(connection: Connection, group: &str, topic: &str) -> Result<Self> {
         let mut subscription = BytesMut::new();
         subscription.put_i16(0);
         subscription.put_i32(1);
@@ -61,7 +99,8 @@ impl Member {
         subscription.put_slice(topic.as_bytes());
         subscription.put_i32(-1);
         let mut member = Self {
-            connection: Connection::small(coordinator)?,
+            connection,
+            group: GroupId(text(group)),
             id: StrBytes::default(),
             generation: -1,
             subscription: subscription.freeze(),
@@ -81,7 +120,7 @@ impl Member {
     }
 
     fn send_request(&mut self, api: ApiKey, version: i16, request: &RequestKind) -> Result<()> {
-        let request = Prepared::new(api, version, request)?;
+        let request = self.connection.prepare(api, version, request)?;
         self.connection.send(&[&request])?;
         self.pending = Some(request);
         Ok(())
@@ -97,7 +136,7 @@ impl Member {
             .with_name(text("range"))
             .with_metadata(self.subscription.clone());
         let request = JoinGroupRequest::default()
-            .with_group_id(GroupId(text(GROUP)))
+            .with_group_id(self.group.clone())
             .with_session_timeout_ms(45_000)
             .with_rebalance_timeout_ms(60_000)
             .with_member_id(self.id.clone())
@@ -126,7 +165,7 @@ fn settle(coordinator: &str, members: &mut [Member]) -> Result<()> {
     }
     wait_for_members(coordinator, size)?;
     first.send_join()?;
-    finish(members)
+    finish(members, NO_PARTITIONS)
 }
 
 /// Waits until the group has `size` members.
@@ -149,7 +188,7 @@ fn wait_for_members(coordinator: &str, size: usize) -> Result<()> {
 }
 
 /// Receives all JoinGroup responses, then syncs.
-fn finish(members: &mut [Member]) -> Result<()> {
+fn finish(members: &mut [Member], assignment: &[u8]) -> Result<()> {
     let mut leader = None;
     let size = members.len();
     for (i, member) in members.iter_mut().enumerate() {
@@ -161,20 +200,20 @@ fn finish(members: &mut [Member]) -> Result<()> {
             leader = Some(i);
         }
     }
-    sync(members, leader.context("a group without a leader")?)
+    sync(members, leader.context("a group without a leader")?, assignment)
 }
 
-fn sync(members: &mut [Member], leader: usize) -> Result<()> {
+fn sync(members: &mut [Member], leader: usize, assignment: &[u8]) -> Result<()> {
     let mut assignments: Vec<SyncGroupRequestAssignment> = members
         .iter()
         .map(|m| {
-            let assignment = Bytes::from_static(&[0, 0, 0, 0, 0, 0, 255, 255, 255, 255]);
+            let assignment = Bytes::copy_from_slice(assignment);
             SyncGroupRequestAssignment::default().with_member_id(m.id.clone()).with_assignment(assignment)
         })
         .collect();
     for (i, member) in members.iter_mut().enumerate() {
         let request = SyncGroupRequest::default()
-            .with_group_id(GroupId(text(GROUP)))
+            .with_group_id(member.group.clone())
             .with_generation_id(member.generation)
             .with_member_id(member.id.clone())
             .with_assignments(if i == leader { std::mem::take(&mut assignments) } else { Vec::new() });

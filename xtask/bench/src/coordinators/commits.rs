@@ -9,7 +9,7 @@ use klamm_wire::messages::{ApiKey, GroupId, OffsetCommitRequest, RequestKind, Re
 use super::{Kind, find, text, until};
 use crate::wire::{Connection, Prepared};
 
-const VERSION: i16 = 8;
+pub(super) const VERSION: i16 = 8;
 const GROUPS: usize = 6;
 /// Requests in flight on each group's connection.
 const WINDOW: usize = 16;
@@ -20,7 +20,11 @@ pub(crate) fn commit(bootstrap: &str, topic: &str, count: usize) -> Result<Durat
     for group in (0..GROUPS).map(|i| format!("bench-commits-{i}")) {
         let address = find(bootstrap, &group, Kind::Group)?;
         let mut connection = Connection::open(&address)?;
-        let request = Prepared::new(ApiKey::OffsetCommit, VERSION, &commit_of(&group, topic))?;
+        let request = Prepared::new(
+            ApiKey::OffsetCommit,
+            VERSION,
+            &RequestKind::OffsetCommit(commit_of(&group, topic)),
+        )?;
         until(|| {
             connection.send(&[&request])?;
             receive_response(&mut connection, &request)
@@ -58,7 +62,7 @@ fn pump(mut connection: Connection, request: &Prepared, count: usize) -> Result<
     Ok(())
 }
 
-fn commit_of(group: &str, topic: &str) -> RequestKind {
+pub(super) fn commit_of(group: &str, topic: &str) -> OffsetCommitRequest {
     let partition = OffsetCommitRequestPartition::default()
         .with_partition_index(0)
         .with_committed_offset(1)
@@ -66,12 +70,10 @@ fn commit_of(group: &str, topic: &str) -> RequestKind {
     let topic = OffsetCommitRequestTopic::default()
         .with_name(TopicName(text(topic)))
         .with_partitions(vec![partition]);
-    RequestKind::OffsetCommit(
-        OffsetCommitRequest::default()
-            .with_group_id(GroupId(text(group)))
-            .with_generation_id_or_member_epoch(-1)
-            .with_topics(vec![topic]),
-    )
+    OffsetCommitRequest::default()
+        .with_group_id(GroupId(text(group)))
+        .with_generation_id_or_member_epoch(-1)
+        .with_topics(vec![topic])
 }
 
 fn receive_response(connection: &mut Connection, request: &Prepared) -> Result<Result<(), i16>> {

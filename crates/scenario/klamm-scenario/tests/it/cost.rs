@@ -69,6 +69,25 @@ fn later_steps_cost_no_more_than_earlier_ones() {
     }
 }
 
+#[test]
+fn clients_topics_and_faults_of_earlier_steps_cost_nothing_later() {
+    for steps in [
+        "producer p#; produce p# a to=t-0",
+        "create-topic t#; produce p r# to=t#-0",
+        "reject-produce t; produce p r# to=t-0 error=INVALID_RECORD",
+    ] {
+        let [short, medium, long] = [1, 51, 201].map(|times| {
+            let lines = (0..times).map(|number| steps.replace('#', &number.to_string()));
+            cost(&format!("scenario A\ntopic t\nproducer p\n{}", Vec::from_iter(lines).join("\n")))
+        });
+        for measure in 0..2 {
+            let early = (medium[measure] - short[measure]) / 50;
+            let late = (long[measure] - medium[measure]) / 150;
+            assert!(late < early * 3 / 2, "{early} bytes per iteration grew to {late}: {steps}");
+        }
+    }
+}
+
 /// Steps that change logs in every way: truncation, a lost tail, compaction, retention, corruption
 /// and a new topic with the same name.
 const CHANGES: &str = "scenario A\ntopic t replicas=\"1,2,3\" cleanup.policy=\"compact,delete\"\n\
@@ -118,8 +137,35 @@ const OUTAGES: [&str; 7] = [
     "stop N; recreate-topic t; send p count=6 prefix=R key=k; advance 1s; start N",
 ];
 
+/// Steps whose effects can reach the replicas in a later step that is about another partition.
+const BACKGROUND: [&str; 8] = [
+    "send p R to=t-0",
+    "produce p R to=t-1",
+    "create-topic R partitions=2",
+    "produce p R to=t-0; roll t-0",
+    "produce p R to=t-1; delete-records t-1 before=1",
+    "reassign t-1 to=\"2,3\"",
+    "expect-always during=700ms { partition t-0 leader=1; }",
+    "consume c t-0 from=0",
+];
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
+
+    #[test]
+    fn tracked_state_follows_changes_in_the_background(
+        latency in select(&["0ms", "20ms"][..]),
+        steps in vec(select(&BACKGROUND[..]), 4..12),
+    ) {
+        let mut text = format!(
+            "scenario A\ncluster latency={latency}\ntopic t partitions=2 replicas=\"1,2,3\"\n\
+             producer p acks=1 retries=5\nconsumer c\n"
+        );
+        for (index, step) in steps.into_iter().enumerate() {
+            text += &(step.replace('R', &format!("r{index}")) + "\n");
+        }
+        assert_tracked_logs_equal_the_logs_on_the_brokers(&text);
+    }
 
     #[test]
     fn tracked_logs_follow_any_outages(outages in vec((select(&OUTAGES[..]), 1..=3_u8), 1..5)) {

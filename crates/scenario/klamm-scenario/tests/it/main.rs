@@ -19,6 +19,7 @@ mod recipes;
 mod record_changes;
 mod repeat;
 mod reports;
+mod setups;
 mod stalls;
 mod step_fields;
 mod steps;

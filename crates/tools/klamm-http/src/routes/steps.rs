@@ -163,7 +163,8 @@ pub(super) struct Outcome {
     /// A result for each step that ran, in the format of `klamm scenario run --json`. If a step
     /// failed, it is the last one.
     #[schemars(with = "Vec<TimelineEntry>")]
-    steps: Vec<Value>,
+    #[serde(serialize_with = "serialize_entries")]
+    steps: Vec<report::TimelineEntry>,
     /// A human-readable failure message, with the expected and actual values and the events since
     /// the previous step.
     message: Option<String>,
@@ -174,16 +175,24 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    pub(super) fn from_entries(entries: &[report::TimelineEntry]) -> Self {
+    pub(super) fn from_entries(entries: Vec<report::TimelineEntry>) -> Self {
         let passed = entries.iter().all(|entry| entry.failures.is_empty());
-        let failed = failed_step(entries);
+        let failed = failed_step(&entries);
         Self {
             passed,
             message: failed.map(message),
             message_without_lines: failed.map(message_without_lines),
-            steps: json::entries(entries),
+            steps: entries,
         }
     }
+}
+
+/// Renders one entry at a time. Each has every partition, and a tree of all would be very large.
+fn serialize_entries<S: serde::Serializer>(
+    entries: &[report::TimelineEntry],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(entries.chunks(1).flat_map(json::entries))
 }
 
 /// Returns the last step if it failed.
@@ -292,7 +301,7 @@ pub(super) fn routes() -> Vec<Route> {
                 let text = steps.text();
                 let result = hosted.run_steps(request, |session| session.run_steps("steps", &text))?;
                 let entries = result.map_err(|errors| invalid_steps_error(&errors))?;
-                Ok(Outcome::from_entries(&entries))
+                Ok(Outcome::from_entries(entries))
             },
         ),
         get(
@@ -308,7 +317,7 @@ pub(super) fn routes() -> Vec<Route> {
                 let server = hosted.running_server()?;
                 let entries =
                     hosted.run_steps(request, |session| play_in_test(&server, session, scenario))?;
-                Ok(Outcome::from_entries(&entries.map_err(wait::timeout_error)?))
+                Ok(Outcome::from_entries(entries.map_err(wait::timeout_error)?))
             },
         ),
         get(

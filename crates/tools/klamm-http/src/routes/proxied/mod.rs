@@ -67,7 +67,7 @@ const HANDLERS: &[(&str, Handler)] = &[
     ("steps", |proxied, api_request| {
         let Steps { steps } = api_request.body(Some("steps"))?;
         let result = proxied.run_steps(api_request, |session| session.run_steps("steps", &steps.text()))?;
-        json(Outcome::from_entries(&result.map_err(|errors| invalid_steps_error(&errors))?))
+        json(Outcome::from_entries(result.map_err(|errors| invalid_steps_error(&errors))?))
     }),
     ("endSteps", |proxied, api_request| {
         json(SessionResult::from(proxied.run_steps(api_request, Session::end)?))

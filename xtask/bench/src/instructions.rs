@@ -19,6 +19,8 @@ const TIMES: (usize, usize) = (300, 1_500);
 const MIN_NOISE_PERCENT: u64 = 1;
 /// With fewer rounds, the ranges understate the noise, and a binary can fail against itself.
 const MIN_ROUNDS: u32 = 5;
+/// The number of starts whose median is a round's count. A single one varies by several percent.
+const STARTS: usize = 7;
 const SEQUENTIAL: Shape = Shape { value: 1024, records: 1, acks: -1, window: 1 };
 
 /// The workloads. Records come from one client, transactions from six producers and
@@ -120,7 +122,7 @@ impl Comparison {
             let (now, before) = (row.current.median(), row.baseline.median());
             let change = (now as f64 / before as f64 - 1.0) * 100.0;
             let noise = row.noise() as f64 / before as f64 * 100.0;
-            let _ = writeln!(table, "| {} | {now} | {before} | {change:+.0}% | {noise:.0}% |", row.operation);
+            let _ = writeln!(table, "| {} | {now} | {before} | {change:+.1}% | {noise:.0}% |", row.operation);
         }
         table
     }
@@ -140,8 +142,11 @@ impl Comparison {
 }
 
 fn count(klamm: &Path) -> Result<Vec<(&'static str, u64)>> {
-    let start = total(&profile(klamm, |bootstrap| produce(bootstrap, 3, SEQUENTIAL, 1))?)?;
-    let mut counts = vec![("a start, the first record and a graceful shutdown", start)];
+    let mut starts = Counts::default();
+    for _ in 0..STARTS {
+        starts.add(total(&profile(klamm, |bootstrap| produce(bootstrap, 3, SEQUENTIAL, 1))?)?);
+    }
+    let mut counts = vec![("a start, the first record and a graceful shutdown", starts.median())];
     for (operation, workload) in WORKLOADS {
         let run = |times| total(&profile(klamm, |bootstrap| workload(bootstrap, times))?);
         let more =

@@ -258,6 +258,11 @@ impl History {
         self.partitions.clients(partition)
     }
 
+    /// Returns what the consumers with one identity have done in a partition.
+    pub fn activity(&self, partition: PartitionId, client: &Identity) -> Option<&Activity> {
+        self.partitions.get(partition, client)
+    }
+
     /// Returns a connection's latest fetch of a partition.
     pub fn fetch(&self, id: ConnectionId, partition: PartitionId) -> Option<&Fetch> {
         let activity = self.partitions.get(partition, &self.connections.get(&id)?.identity)?;

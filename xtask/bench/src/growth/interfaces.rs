@@ -21,8 +21,8 @@ const REPORT_DIVISOR: usize = 3;
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Interface {
     Scenario,
-    Json,
-    Html,
+    /// A scenario's JSON and HTML.
+    Reports,
     /// The steps in one request to the control API.
     Steps,
     /// The requests of clients, and then the findings, the explanations and the report of those.
@@ -40,13 +40,12 @@ pub(super) struct Cost {
 }
 
 impl Interface {
-    pub(super) const ALL: [Self; 5] = [Self::Scenario, Self::Json, Self::Html, Self::Steps, Self::Sockets];
+    pub(super) const ALL: [Self; 4] = [Self::Scenario, Self::Reports, Self::Steps, Self::Sockets];
 
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Scenario => "scenario",
-            Self::Json => "json",
-            Self::Html => "html",
+            Self::Reports => "reports",
             Self::Steps => "api",
             Self::Sockets => "sockets",
         }
@@ -54,7 +53,7 @@ impl Interface {
 
     pub(super) const fn usual_size(self, dimension: &Dimension) -> usize {
         match self {
-            Self::Json | Self::Html => dimension.usual_size / REPORT_DIVISOR,
+            Self::Reports => dimension.usual_size / REPORT_DIVISOR,
             Self::Scenario | Self::Steps | Self::Sockets => dimension.usual_size,
         }
     }
@@ -65,8 +64,13 @@ impl Interface {
             Self::Scenario => {
                 vec![Cost { output_bytes: None, ..run_scenario(klamm, "a scenario", &steps, &[])? }]
             }
-            Self::Json => vec![run_scenario(klamm, "its JSON", &steps, &["--json"])?],
-            Self::Html => vec![run_scenario(klamm, "its HTML", &steps, &["--quiet", "--html", "output"])?],
+            Self::Reports => {
+                let json = run_scenario(klamm, "its JSON", &steps, &["--json"])?;
+                let html = run_scenario(klamm, "its HTML", &steps, &["--quiet", "--html", "growth.html"])?;
+                // The page has the same contents, but compresses them.
+                let html = Cost { output_bytes: json.output_bytes, ..html };
+                vec![json, html]
+            }
             Self::Steps => {
                 let mut output_bytes = None;
                 let run =
@@ -89,19 +93,18 @@ impl Interface {
     }
 }
 
-/// Runs steps as a scenario file. Its output is the file `output`, or else its standard output.
+/// Runs steps as a scenario file.
 fn run_scenario(klamm: &Path, operation: &'static str, steps: &str, options: &[&str]) -> Result<Cost> {
     let directory = tempfile::tempdir()?;
     let (output, errors) = (directory.path().join("output"), directory.path().join("errors"));
     fs::write(directory.path().join("growth.kdl"), format!("scenario GROWTH\ntopic t\n{steps}"))?;
-    let stdout = if options.contains(&"output") { directory.path().join("stdout") } else { output.clone() };
     let mut command = Command::new(klamm);
     command.args(["scenario", "run", "growth.kdl"]).args(options).current_dir(directory.path());
-    let result = command.stdout(File::create(&stdout)?).stderr(File::create(&errors)?).spawn()?.wait4()?;
+    let result = command.stdout(File::create(&output)?).stderr(File::create(&errors)?).spawn()?.wait4()?;
     ensure!(
         result.status.success(),
         "the scenario failed: {}{}",
-        tail(&fs::read_to_string(stdout)?),
+        tail(&fs::read_to_string(&output)?),
         tail(&fs::read_to_string(errors)?)
     );
     Ok(Cost {

@@ -125,9 +125,12 @@ impl<'a> Explainer<'a> {
     /// Returns a client's latest fetch of each partition.
     pub(super) fn fetches_of(&self, client: &Client<'_>) -> Vec<(TopicPartition, &'a Fetch)> {
         let table = self.world.history();
+        let identities = SortedSet::from_iter(client.connections.values().map(|it| &it.identity));
         let mut latest = Vec::new();
         for partition in table.partitions() {
-            let own = client.connections.keys().filter_map(|id| table.fetch(*id, partition));
+            let activities = identities.iter().filter_map(|identity| table.activity(partition, identity));
+            let fetches = activities.flat_map(|activity| &activity.fetches);
+            let own = fetches.filter(|fetch| client.connections.contains_key(&fetch.connection));
             latest.extend(partition.name(self.world).zip(own.max_by_key(|fetch| fetch.last)));
         }
         latest

@@ -19,13 +19,22 @@ const COMMIT_TIME: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(super) struct Logs {
     partitions: Vec<Partition>,
-    /// The topic id and the index of each partition that exists.
-    current: SortedMap<TopicPartition, (Uuid, usize)>,
+    current: SortedMap<TopicPartition, Current>,
     /// The offset of the metadata that was read last.
     metadata_offset: Option<i64>,
     /// The time until which new metadata is read.
     watch_metadata_until: Timestamp,
     appended: usize,
+}
+
+/// A partition that exists.
+#[derive(Debug)]
+struct Current {
+    topic_id: Uuid,
+    /// Its position in [`Logs::partitions`].
+    index: usize,
+    /// Its partition epoch in the metadata that was read last.
+    epoch: i32,
 }
 
 fn metadata_offset(world: &World) -> Option<i64> {
@@ -38,7 +47,7 @@ impl Logs {
     }
 
     pub(super) fn find(&self, name: &TopicPartition) -> Option<&Partition> {
-        self.partitions.get(self.current.get(name)?.1)
+        self.partitions.get(self.current.get(name)?.index)
     }
 
     /// Returns the number of records that leaders have appended.
@@ -58,10 +67,13 @@ impl Logs {
         }
         let mut changed = SortedSet::new();
         if self.has_new_metadata(world) {
-            self.read_topics(world, moment);
-            changed.extend(self.current.values().map(|(_, index)| *index));
+            changed = self.read_topics(world, moment);
+            let has_node_event = instant.events.trace.iter().any(|event| event.kind.topic().is_none());
+            if has_node_event {
+                changed.extend(self.current.values().map(|current| current.index));
+            }
         }
-        let index = |partition: &TopicPartition| self.current.get(partition).map(|(_, index)| *index);
+        let index = |partition: &TopicPartition| self.current.get(partition).map(|current| current.index);
         for event in &instant.events.trace {
             let at = event.kind.partition().and_then(index);
             changed.extend(at);
@@ -96,24 +108,32 @@ impl Logs {
         }
     }
 
-    /// Adds new partitions, and marks those that were deleted.
-    fn read_topics(&mut self, world: &World, moment: u32) {
-        let Some(metadata) = world.metadata() else { return };
+    /// Adds new partitions, and marks those that were deleted. Returns the new and the changed ones.
+    fn read_topics(&mut self, world: &World, moment: u32) -> SortedSet<usize> {
+        let mut changed = SortedSet::new();
+        let Some(metadata) = world.metadata() else { return changed };
         self.metadata_offset = metadata_offset(world);
-        self.current.retain(|_, (id, index)| {
-            let exists = metadata.topics.by_id(*id).is_some();
-            self.partitions[*index].deleted = (!exists).then_some(moment);
+        self.current.retain(|_, current| {
+            let exists = metadata.topics.by_id(current.topic_id).is_some();
+            self.partitions[current.index].deleted = (!exists).then_some(moment);
             exists
         });
         for topic in metadata.topics.iter() {
-            for (index, _) in (0..).zip(&topic.partitions) {
-                let name = TopicPartition::new(topic.name.clone(), index);
-                self.current.entry(name.clone()).or_insert_with(|| {
-                    self.partitions.push(Partition::new(name, moment));
-                    (topic.id, self.partitions.len() - 1)
+            for (number, partition) in topic.iter() {
+                let name = TopicPartition::new(topic.name.clone(), number);
+                let current = self.current.entry(name).or_insert_with(|| {
+                    self.partitions
+                        .push(Partition::new(TopicPartition::new(topic.name.clone(), number), moment));
+                    Current { topic_id: topic.id, index: self.partitions.len() - 1, epoch: -1 }
                 });
+                if std::mem::replace(&mut current.epoch, partition.partition_epoch)
+                    != partition.partition_epoch
+                {
+                    changed.insert(current.index);
+                }
             }
         }
+        changed
     }
 }
 

@@ -117,7 +117,8 @@ impl History {
         self.readers_among(nodes, partition, None)
     }
 
-    /// Like [`History::readers_of`], for the consumers with the identity of one of a group's members.
+    /// Like [`History::readers_of`], for the consumers with the identity of one of a group's
+    /// members.
     pub fn readers_like_members(
         &self,
         nodes: &dyn Nodes,

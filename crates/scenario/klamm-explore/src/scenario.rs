@@ -1,8 +1,8 @@
 //! Tries scenarios as faults of a service without a test.
 //!
 //! A scenario has its own cluster and its own choice of records. So it gets two runs without faults
-//! of its own, which feed its records without playing its steps. Scenarios share those runs if their
-//! clusters and their records are equal.
+//! of its own, which feed its records without playing its steps. Scenarios share those runs if
+//! their clusters and their records are equal.
 
 use std::sync::{Arc, Mutex, PoisonError};
 

@@ -15,7 +15,8 @@ use super::sockets::{Cluster, GROUP};
 use crate::cpu_time::CpuTime;
 use crate::memory;
 
-/// A scenario's JSON and HTML have the state after each step, so the usual size is this much smaller.
+/// A scenario's JSON and HTML have the state after each step, so the usual size is this much
+/// smaller.
 const REPORT_DIVISOR: usize = 3;
 
 #[derive(Debug, Clone, Copy)]

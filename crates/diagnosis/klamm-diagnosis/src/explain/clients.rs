@@ -41,8 +41,8 @@ impl<'a> ClientRequests<'a> {
     }
 }
 
-/// Names the latest faults that have hit a request or a message of a client within `window`, including
-/// those that have ended. Returns `None` if there are none.
+/// Names the latest faults that have hit a request or a message of a client within `window`,
+/// including those that have ended. Returns `None` if there are none.
 pub fn recent_client_faults(world: &World, window: Duration) -> Option<Explanation> {
     let mut recent = SortedSet::new();
     for (id, path, hit) in world.fault_registry().hits().rev() {

@@ -2,8 +2,8 @@
 
 use klamm_wire::{ApiKey, ErrorCode};
 
-/// A conclusion, a cause or an armed timer. Its times start at the time of the question, and a timer
-/// can be restarted or canceled before it fires. Later releases can add kinds.
+/// A conclusion, a cause or an armed timer. Its times start at the time of the question, and a
+/// timer can be restarted or canceled before it fires. Later releases can add kinds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[cfg_attr(feature = "views", derive(serde::Serialize, schemars::JsonSchema))]
 #[cfg_attr(feature = "views", serde(tag = "kind", rename_all = "kebab-case"))]

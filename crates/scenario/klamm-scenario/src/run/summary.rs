@@ -15,7 +15,8 @@ use crate::report::{BlockedAlike, Stall, Summary};
 const MAX_BLOCKED: usize = 3;
 /// The number of outages that are explained. Each explanation searches the trace.
 const MAX_EXPLAINED: usize = 20;
-/// The number of a group's members that are explained one by one. Each explanation covers the group.
+/// The number of a group's members that are explained one by one. Each explanation covers the
+/// group.
 const MAX_MEMBERS: usize = 20;
 /// The number of entries that get an experiment.
 const MAX_EXPERIMENTS: usize = 3;

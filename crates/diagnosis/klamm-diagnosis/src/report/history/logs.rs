@@ -108,7 +108,8 @@ impl Logs {
         }
     }
 
-    /// Adds new partitions, and marks those that were deleted. Returns the new and the changed ones.
+    /// Adds new partitions, and marks those that were deleted. Returns the new and the changed
+    /// ones.
     fn read_topics(&mut self, world: &World, moment: u32) -> SortedSet<usize> {
         let mut changed = SortedSet::new();
         let Some(metadata) = world.metadata() else { return changed };

@@ -190,7 +190,8 @@ fn describe_service(settings: &Settings, service: &Expectation) -> Definition {
     }
 }
 
-/// Returns as many distinct contents as the files have records. Only a cluster can encode the real ones.
+/// Returns as many distinct contents as the files have records. Only a cluster can encode the real
+/// ones.
 fn placeholders(settings: &Settings) -> Result<Contents, UsageError> {
     let mut contents = Contents::new();
     for option in settings.records.iter().filter(|_| settings.writes_input()) {

@@ -22,7 +22,8 @@ const MARK_BIT: u64 = 1 << 62;
 /// The processes that carry one mark, and their descendants.
 pub(super) struct Descendants {
     mark: u64,
-    /// The ids of the processes that existed before. Reading all of them would slow down each search.
+    /// The ids of the processes that existed before. Reading all of them would slow down each
+    /// search.
     earlier: SortedSet<u32>,
 }
 

@@ -1,5 +1,7 @@
 //! The account of a failed test: what is proven, what the test did, and at most one guess.
 
+use klamm_sorted::SortedSet;
+
 use crate::analysis::Analysis;
 use crate::diagnoses::Rank;
 use crate::finding::{Finding, FindingKind};
@@ -50,12 +52,12 @@ impl Analysis {
 
     /// Returns the note that most likely is the cause of a failure.
     pub(crate) fn guess(&self) -> Option<Finding> {
-        let first = self.proven().first().copied();
+        let proven = self.proven();
+        let first = proven.first().copied();
+        let stated = SortedSet::from_iter(proven.iter().map(|it| (it.kind, &it.group, &it.topic)));
         let worst = if first.is_some() { Rank::Likely } else { Rank::Possible };
         let is_candidate = |finding: &&Finding| {
-            let is_stated = self.proven().iter().any(|proven| {
-                (proven.kind, &proven.group, &proven.topic) == (finding.kind, &finding.group, &finding.topic)
-            });
+            let is_stated = stated.contains(&(finding.kind, &finding.group, &finding.topic));
             !is_stated && !finding.is_explained && finding.rank <= worst
         };
         let mut guess = self.diagnoses.iter().find(is_candidate)?.clone();

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_common::TopicPartition;
 use klamm_common::trace::phrases::{List, seconds};
+use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 
 use super::{Case, Diagnosis, Rank, Reader, between, note};
@@ -32,14 +33,14 @@ fn topics_of(member: &Member) -> String {
 
 impl Case<'_> {
     pub(super) fn join_diagnoses(&self, findings: &[Finding]) -> Vec<Diagnosis> {
+        let evictions = findings.iter().filter(|finding| finding.kind == FindingKind::MemberEvicted);
+        let evicting_groups = SortedSet::from_iter(evictions.filter_map(|finding| finding.group.as_deref()));
         let mut diagnoses = Vec::new();
         for (group, _) in self.model.history.groups() {
             let current = Vec::from_iter(
                 self.members_of(group).filter(|member| self.is_in_test(member.end(&self.model.history))),
             );
-            let is_evicted = findings.iter().any(|finding| {
-                finding.kind == FindingKind::MemberEvicted && finding.group.as_deref() == Some(group)
-            });
+            let is_evicted = evicting_groups.contains(&group.as_str());
             let found = [
                 current.iter().rev().find_map(|member| self.without_records(group, member)),
                 current.iter().filter(|_| !is_evicted).find_map(|member| self.poll_timeout(group, member)),

@@ -21,7 +21,7 @@ mod topics;
 use std::time::Duration;
 
 use klamm_history::{Member, Moment};
-use klamm_sorted::DynSort as _;
+use klamm_sorted::{DynSort as _, SortedSet};
 use klamm_wire::StrBytes;
 use klamm_world::World;
 
@@ -154,15 +154,13 @@ impl<'a> Case<'a> {
         ranked.extend(self.partition_diagnoses());
         let diagnoses = ranked.iter_mut().map(|(_, diagnosis)| diagnosis);
         let stalls = self.explain_stalls(world, &mut Vec::from_iter(diagnoses.chain(&mut *findings)));
+        let stated =
+            SortedSet::from_iter(ranked.iter().map(|(_, it)| (it.kind, it.topic.as_deref(), it.partition)));
         let is_repeated = |finding: &Finding| {
-            ranked.iter().any(|(_, diagnosis)| {
-                let is_same_kind = finding.kind == diagnosis.kind
-                    || (finding.kind, diagnosis.kind)
-                        == (FindingKind::PartitionNotFetched, FindingKind::ConsumerStopped);
-                let is_same_place =
-                    finding.topic == diagnosis.topic && finding.partition == diagnosis.partition;
-                finding.severity == Severity::Note && is_same_kind && is_same_place
-            })
+            let is_stated = |kind| stated.contains(&(kind, finding.topic.as_deref(), finding.partition));
+            let is_stop =
+                finding.kind == FindingKind::PartitionNotFetched && is_stated(FindingKind::ConsumerStopped);
+            finding.severity == Severity::Note && (is_stated(finding.kind) || is_stop)
         };
         let others = Vec::from_iter(findings.iter().filter(|finding| !is_repeated(finding)).cloned());
         ranked.extend(others.into_iter().map(|finding| (Rank::of(&finding), finding)));

@@ -145,13 +145,16 @@ impl Case<'_> {
     /// Returns a diagnosis for each client and error code.
     pub(super) fn rejection_diagnoses(&self, world: &World, findings: &[Finding]) -> Vec<Diagnosis> {
         let (mut diagnoses, mut reported) = (Vec::new(), SortedSet::new());
+        let mut by_client: SortedMap<Option<&str>, Vec<&Finding>> = SortedMap::new();
+        for finding in findings {
+            by_client.entry(finding.client.as_deref()).or_default().push(finding);
+        }
         for ((client, api), streaks) in &self.rejections.0 {
+            let own = by_client.get(&Some(client.as_str())).map_or(&[][..], Vec::as_slice);
             for streak in streaks.iter().filter(|streak| self.is_in_test(streak.last)) {
                 let error = streak.latest.code;
-                let is_unwritten = |finding: &Finding| {
-                    finding.client.as_deref() == Some(client) && finding.unwritten_because(error)
-                };
-                let has_lost_record = *api == ApiKey::Produce && findings.iter().any(is_unwritten);
+                let is_unwritten = |finding: &&Finding| finding.unwritten_because(error);
+                let has_lost_record = *api == ApiKey::Produce && own.iter().any(is_unwritten);
                 if (has_lost_record || self.is_final(*api, streak)) && reported.insert((client, error.code()))
                 {
                     diagnoses.push((Rank::Rejected, rejection(world, client, *api, streak)));

@@ -4,6 +4,7 @@
 use crate::{Analysis, Finding, FindingKind};
 use klamm_common::Timestamp;
 use klamm_common::is_internal_topic;
+use klamm_sorted::SortedSet;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -146,7 +147,8 @@ fn listed_findings(analysis: &Analysis) -> Vec<Finding> {
     let guess = analysis.guess();
     let mut listed = Vec::from_iter(analysis.proven().into_iter().cloned());
     listed.extend(analysis.diagnoses.iter().filter(|finding| finding.is_explained).cloned());
-    let is_listed = |note: &&Finding| listed.iter().chain(&guess).any(|it| it.message == note.message);
+    let messages = SortedSet::from_iter(listed.iter().chain(&guess).map(|finding| &finding.message));
+    let is_listed = |note: &&Finding| messages.contains(&&note.message);
     let notes = Vec::from_iter(analysis.findings.iter().filter(|note| !is_listed(note)).cloned());
     listed.extend(guess.map(|guess| Finding { message: format!("Guess: {}", guess.message), ..guess }));
     [listed, notes].concat()

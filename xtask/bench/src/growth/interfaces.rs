@@ -101,6 +101,8 @@ fn run_scenario(klamm: &Path, operation: &'static str, steps: &str, options: &[&
     fs::write(directory.path().join("growth.kdl"), format!("scenario GROWTH\ntopic t\n{steps}"))?;
     let mut command = Command::new(klamm);
     command.args(["scenario", "run", "growth.kdl"]).args(options).current_dir(directory.path());
+    // A child's peak memory starts at that of its parent, which has held large responses.
+    fs::write("/proc/self/clear_refs", "5")?;
     let result = command.stdout(File::create(&output)?).stderr(File::create(&errors)?).spawn()?.wait4()?;
     ensure!(
         result.status.success(),

@@ -42,7 +42,7 @@ const DIMENSIONS: [Dimension; 10] = [
         steps: steps::partitions,
         requests: sockets::partitions,
     },
-    Dimension { name: "clients", usual_size: 1_000, steps: steps::clients, requests: sockets::clients },
+    Dimension { name: "clients", usual_size: 500, steps: steps::clients, requests: sockets::clients },
     Dimension { name: "members", usual_size: 50, steps: steps::members, requests: sockets::members },
     Dimension { name: "groups", usual_size: 50, steps: steps::groups, requests: sockets::groups },
     Dimension {

@@ -1,6 +1,9 @@
 //! Generates each dimension as the requests of external clients, for a cluster with the topic `t`.
 
+use std::collections::BTreeMap;
+
 use anyhow::{Context as _, Result, ensure};
+use serde_json::value::RawValue;
 
 use crate::cases::SMALL_BATCHES;
 use crate::cluster::{self, Leaders};
@@ -30,8 +33,8 @@ impl Cluster<'_> {
     /// Runs steps, and returns the size of the response.
     pub(super) fn run(&self, steps: &str) -> Result<usize> {
         let response = self.request("POST /v1/steps", steps)?;
-        let result: serde_json::Value = serde_json::from_slice(&response)?;
-        ensure!(result["passed"] == true, "a step failed: {}", result["message"]);
+        let result: BTreeMap<&str, &RawValue> = serde_json::from_slice(&response)?;
+        ensure!(result["passed"].get() == "true", "a step failed: {:?}", result.get("message"));
         Ok(response.len())
     }
 

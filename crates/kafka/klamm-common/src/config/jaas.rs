@@ -130,8 +130,13 @@ impl Iterator for Tokens<'_> {
     type Item = Token;
 
     fn next(&mut self) -> Option<Token> {
-        while self.0.next_if(|c| c.is_whitespace()).is_some() {}
-        let first = self.0.next()?;
+        let first = loop {
+            match self.0.next()? {
+                '/' => self.skip_comment(),
+                c if c.is_whitespace() => {}
+                c => break c,
+            }
+        };
         if matches!(first, '"' | '\'') {
             return self.quoted(first).map(Token::Word);
         }
@@ -148,21 +153,52 @@ impl Iterator for Tokens<'_> {
 }
 
 impl Tokens<'_> {
+    /// Skips the rest of a comment. A slash without a star starts one that ends with its line.
+    fn skip_comment(&mut self) {
+        if self.0.next_if_eq(&'*').is_none() {
+            while self.0.next_if(|c| !matches!(c, '\n' | '\r')).is_some() {}
+            return;
+        }
+        while let Some(c) = self.0.next() {
+            if c == '*' && self.0.next_if_eq(&'/').is_some() {
+                return;
+            }
+        }
+    }
+
     /// Reads up to the closing quote. Returns `None` if there is none.
     fn quoted(&mut self, quote: char) -> Option<String> {
         let mut text = String::new();
         loop {
             match self.0.next()? {
                 c if c == quote => return Some(text),
-                '\\' => text.push(match self.0.next()? {
-                    'n' => '\n',
-                    'r' => '\r',
-                    't' => '\t',
-                    c => c,
-                }),
+                '\\' => text.push(self.escaped()?),
                 c => text.push(c),
             }
         }
+    }
+
+    /// Reads what follows a backslash.
+    fn escaped(&mut self) -> Option<char> {
+        Some(match self.0.next()? {
+            'a' => '\x07',
+            'b' => '\x08',
+            'f' => '\x0c',
+            'n' => '\n',
+            'r' => '\r',
+            't' => '\t',
+            'v' => '\x0b',
+            first @ '0'..='7' => {
+                // An octal escape has as many digits as fit into a byte.
+                let (mut code, more_digits) = (first.to_digit(8)?, if first <= '3' { 2 } else { 1 });
+                for _ in 0..more_digits {
+                    let Some(digit) = self.0.next_if(|c| c.is_digit(8)) else { break };
+                    code = code * 8 + digit.to_digit(8)?;
+                }
+                char::from_u32(code)?
+            }
+            c => c,
+        })
     }
 }
 
@@ -182,6 +218,20 @@ mod tests {
         let user = |name: &str, password: &str| (name.to_owned(), password.to_owned());
         assert_eq!(users(&config), Some(vec![user("admin", "x"), user("alice", "a \"b\" ;=\\")]));
         assert_eq!(users(&format!("{PLAIN} required;")), Some(vec![]));
+    }
+
+    /// The expected values are those of Kafka's `JaasConfig`.
+    #[test]
+    fn comments_are_skipped_and_escapes_are_decoded() {
+        for (options, password) in [
+            (r#"user_a="x"; // staging"#, "x"),
+            ("/* user_b=\"y\" **/ user_a=\"x\" / rest\n;", "x"),
+            (r#"user_a="a//b/*c*/";"#, "a//b/*c*/"),
+            (r#"user_a="\1011\401\18\a\b\f\v\q";"#, "A1 1\x018\x07\x08\x0c\x0bq"),
+        ] {
+            let expected = vec![("a".to_owned(), password.to_owned())];
+            assert_eq!(users(&format!("{PLAIN} required {options}")), Some(expected), "{options}");
+        }
     }
 
     #[test]

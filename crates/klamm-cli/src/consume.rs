@@ -6,8 +6,9 @@ use anyhow::{Context as _, bail};
 use clap::Args;
 use kafka_protocol::protocol::StrBytes;
 use klamm_common::{printable, printable_lines};
+use klamm_net::client::blocking::is_retriable;
 use klamm_server::records::record::to_json;
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::fetch_response::PartitionData;
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
@@ -17,6 +18,7 @@ use klamm_wire::{ErrorCode, Record};
 use crate::client::{ClientOptions, Cluster, OffsetSpec, Partition, check_error};
 use crate::errors::UsageError;
 use crate::help::{Group, HelpLayout as _};
+use crate::output;
 use crate::schemas::{Decoded, Decoder, RegistryOptions};
 
 /// Maximum decompressed size of a batch.
@@ -97,9 +99,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     });
     let mut consumer = Consumer::new(name, partitions, arguments.partition, print)?;
     consumer.remaining = arguments.count.unwrap_or(u64::MAX);
+    consumer.ends = arguments.exit.then(SortedMap::new);
     consumer.seek(&mut cluster, if arguments.from_beginning { "earliest" } else { &arguments.from })?;
-    let ends = if arguments.exit { Some(consumer.offsets(&mut cluster, OffsetSpec::Latest)?) } else { None };
-    while consumer.remaining > 0 && !ends.as_ref().is_some_and(|ends| consumer.has_reached(ends)) {
+    while consumer.remaining > 0 && consumer.unfinished().next().is_some() {
         consumer.poll(&mut cluster)?;
     }
     Ok(())
@@ -124,8 +126,14 @@ pub(crate) struct Consumer {
     partitions: Vec<Partition>,
     /// Whether a request has failed since the leaders were looked up.
     has_stale_leaders: bool,
+    /// The partitions without a leader that a warning has named.
+    reported: SortedSet<i32>,
+    /// The start of a partition that has no position yet, because it has had no leader.
+    start: OffsetSpec,
     /// The offset of the next record to print in each partition.
     pub(crate) positions: SortedMap<i32, i64>,
+    /// With `--exit`, the end offset of each partition when it first had a leader.
+    ends: Option<SortedMap<i32, i64>>,
     /// The number of records that may still be printed.
     pub(crate) remaining: u64,
     print: Printer,
@@ -145,8 +153,17 @@ impl Consumer {
                 return Err(UsageError(format!("topic {name} has no partition {only}")));
             }
         }
-        let (name, positions) = (name.to_owned(), SortedMap::new());
-        Ok(Self { name, partitions, has_stale_leaders: false, positions, remaining: u64::MAX, print })
+        Ok(Self {
+            name: name.to_owned(),
+            partitions,
+            has_stale_leaders: false,
+            reported: SortedSet::new(),
+            start: OffsetSpec::Earliest,
+            positions: SortedMap::new(),
+            ends: None,
+            remaining: u64::MAX,
+            print,
+        })
     }
 
     /// Prints the records of one fetch from every leader.
@@ -154,71 +171,94 @@ impl Consumer {
         self.retry(cluster, Self::fetch)
     }
 
-    /// Runs an operation, and after a retriable error repeats it with the current leaders.
-    fn retry<T>(
+    /// Runs an operation on the available partitions, and after a retriable error repeats it with
+    /// the current leaders.
+    fn retry(
         &mut self,
         cluster: &mut Cluster,
-        operation: impl Fn(&mut Self, &mut Cluster) -> anyhow::Result<T>,
-    ) -> anyhow::Result<T> {
+        operation: impl Fn(&mut Self, &mut Cluster, &[Partition]) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
         cluster.retry(|cluster| {
-            if self.has_stale_leaders {
+            if self.has_stale_leaders || self.unfinished().any(|partition| partition.leader < 0) {
                 let topic = cluster.fetch_topic(&self.name, false)?;
                 for partition in &mut self.partitions {
                     partition.leader = topic.partition(partition.index).map_or(-1, |current| current.leader);
                 }
             }
-            let result = operation(self, cluster);
+            let available = self.available()?;
+            let result = operation(self, cluster, &available);
             self.has_stale_leaders = result.is_err();
             result
         })
     }
 
-    fn offsets(
-        &mut self,
-        cluster: &mut Cluster,
-        position: OffsetSpec,
-    ) -> anyhow::Result<SortedMap<i32, i64>> {
-        self.retry(cluster, |consumer, cluster| {
-            cluster.offsets(&consumer.name, &consumer.partitions, position)
+    /// Iterates over the partitions that have not been read to their end.
+    fn unfinished(&self) -> impl Iterator<Item = &Partition> {
+        self.partitions.iter().filter(|Partition { index, .. }| {
+            let end = self.ends.as_ref().and_then(|ends| ends.get(index));
+            self.positions.get(index).zip(end).is_none_or(|(position, end)| position < end)
         })
+    }
+
+    /// Returns the unfinished partitions that have a leader, and names the others in a warning.
+    /// Returns a retriable error if only partitions without a leader remain.
+    fn available(&mut self) -> anyhow::Result<Vec<Partition>> {
+        let (available, offline): (Vec<_>, Vec<_>) =
+            self.unfinished().cloned().partition(|partition| partition.leader >= 0);
+        if let Some(partition) = offline.first().filter(|_| available.is_empty()) {
+            partition.require_leader(&self.name)?;
+        }
+        let offline = SortedSet::from_iter(offline.iter().map(|partition| partition.index));
+        for index in offline.iter().filter(|index| !self.reported.contains(*index)) {
+            output::warn(&format!("{}-{index} has no leader, and is read when it has one", self.name));
+        }
+        self.reported = offline;
+        Ok(available)
     }
 
     /// Moves to `earliest`, `latest` or an offset.
     pub(crate) fn seek(&mut self, cluster: &mut Cluster, from: &str) -> anyhow::Result<()> {
-        self.positions = match from {
-            "earliest" => self.offsets(cluster, OffsetSpec::Earliest)?,
-            "latest" => self.offsets(cluster, OffsetSpec::Latest)?,
-            offset => {
-                let Ok(offset) = offset.parse::<i64>() else {
-                    let message = format!(
-                        "invalid value {offset:?} for --from: expected earliest, latest or an offset"
-                    );
-                    return Err(UsageError(message).into());
-                };
-                self.partitions.iter().map(|partition| (partition.index, offset)).collect()
+        match (from, from.parse::<i64>()) {
+            ("earliest", _) => self.start = OffsetSpec::Earliest,
+            ("latest", _) => self.start = OffsetSpec::Latest,
+            (_, Ok(offset)) => {
+                self.positions = self.partitions.iter().map(|partition| (partition.index, offset)).collect();
             }
+            _ => {
+                let message =
+                    format!("invalid value {from:?} for --from: expected earliest, latest or an offset");
+                return Err(UsageError(message).into());
+            }
+        }
+        self.retry(cluster, Self::list_missing_offsets)
+    }
+
+    /// Looks up the positions and the ends that are not known yet.
+    fn list_missing_offsets(&mut self, cluster: &mut Cluster, available: &[Partition]) -> anyhow::Result<()> {
+        let mut complete = |known: &mut SortedMap<i32, i64>, position| {
+            let missing = available.iter().filter(|partition| !known.contains_key(&partition.index));
+            let missing = Vec::from_iter(missing.cloned());
+            cluster.offsets(&self.name, &missing, position).map(|offsets| known.extend(offsets))
         };
-        Ok(())
+        complete(&mut self.positions, self.start)?;
+        self.ends.as_mut().map_or(Ok(()), |ends| complete(ends, OffsetSpec::Latest))
     }
 
-    fn has_reached(&self, ends: &SortedMap<i32, i64>) -> bool {
-        ends.iter()
-            .all(|(partition, end)| self.positions.get(partition).is_none_or(|position| position >= end))
-    }
-
-    /// Fetches once from every leader.
-    fn fetch(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
+    /// Fetches once from every leader. A leader that fails does not hold up the others.
+    fn fetch(&mut self, cluster: &mut Cluster, available: &[Partition]) -> anyhow::Result<()> {
+        self.list_missing_offsets(cluster, available)?;
         let mut by_leader: SortedMap<i32, Vec<FetchPartition>> = SortedMap::new();
-        for partition in &self.partitions {
+        for partition in available {
             let position = self.positions.get(&partition.index).copied().unwrap_or(0);
             let fetch_partition = FetchPartition::default()
                 .with_partition(partition.index)
                 .with_fetch_offset(position)
                 .with_partition_max_bytes(1 << 20);
-            by_leader.entry(partition.require_leader(&self.name)?).or_default().push(fetch_partition);
+            by_leader.entry(partition.leader).or_default().push(fetch_partition);
         }
         // With several leaders, a long poll on one would delay the others.
         let wait = if by_leader.len() == 1 { 1_000 } else { 100 };
+        let mut result = Ok(());
         for (leader, partitions) in by_leader {
             let request = FetchRequest::default()
                 .with_replica_id(BrokerId(-1))
@@ -230,11 +270,26 @@ impl Consumer {
                         .with_topic(TopicName(StrBytes::from_string(self.name.clone())))
                         .with_partitions(partitions),
                 ]);
-            let response = cluster.broker(leader)?.send(12, &request)?;
-            check_error(response.error_code, None)?;
-            for partition in response.responses.into_iter().flat_map(|topic| topic.partitions) {
-                self.handle_partition(partition)?;
+            match self.fetch_from(cluster, leader, &request) {
+                Err(error) if !is_retriable(&error) => return Err(error),
+                fetched => result = result.and(fetched),
             }
+        }
+        result
+    }
+
+    fn fetch_from(
+        &mut self,
+        cluster: &mut Cluster,
+        leader: i32,
+        request: &FetchRequest,
+    ) -> anyhow::Result<()> {
+        let connection = cluster.broker(leader)?;
+        let response = connection.send(12, request)?;
+        connection.throttle(response.throttle_time_ms);
+        check_error(response.error_code, None)?;
+        for partition in response.responses.into_iter().flat_map(|topic| topic.partitions) {
+            self.handle_partition(partition)?;
         }
         Ok(())
     }
@@ -291,7 +346,7 @@ impl OutputFormat {
     /// Prints a record. `decoded` has its key and its value, if they have a schema id.
     fn print(self, fetched: &ConsumerRecord<'_>, decoded: [Option<Decoded<'_>>; 2]) -> anyhow::Result<()> {
         let &ConsumerRecord { partition, offset, timestamp, ref record, .. } = fetched;
-        let mut stdout = crate::output::stdout();
+        let mut stdout = output::stdout();
         match self {
             Self::Json => {
                 // The fields are joined as text, because a `Value` would sort Avro fields.
@@ -328,6 +383,6 @@ impl OutputFormat {
                 }
             }
         }
-        Ok(crate::output::ensure_open()?)
+        Ok(output::ensure_open()?)
     }
 }

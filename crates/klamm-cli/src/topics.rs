@@ -5,9 +5,10 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use kafka_protocol::protocol::StrBytes;
+use klamm_common::TopicPartition;
 use klamm_net::client::blocking::error_code;
 use klamm_server::TopicSpec;
-use klamm_sorted::DynSort as _;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::metadata_response::MetadataResponseTopic;
@@ -109,26 +110,24 @@ const DESCRIBE_COLUMNS: &[&str] =
     &["topic", "partition", "leader", "epoch", "replicas", "isr", "start", "end"];
 
 fn describe(cluster: &mut Cluster, mut names: Vec<String>, rows: &mut Vec<Vec<Value>>) -> anyhow::Result<()> {
-    if names.is_empty() {
-        names = cluster.retry(|cluster| cluster.metadata(None, false))?.topics.iter().map(name).collect();
-    }
     names.dyn_sort();
     names.dedup();
-    for_each_reporting(names, |name| {
-        // Wait for a topic that has just been created.
-        cluster.topic(&name, false)?;
-        // Without a quorum, a dead broker stays the leader. Its partitions are listed anyway.
-        let offsets = cluster.retry(|cluster| cluster.offset_ranges(&name));
-        let topic = cluster.retry(|cluster| {
-            let topic = only(cluster.metadata(Some(vec![name.clone()]), false)?.topics)?;
-            check_error(topic.error_code, None).with_context(|| format!("topic {name}"))?;
-            Ok(topic)
-        })?;
-        let mut partitions = topic.partitions;
-        partitions.dyn_sort_by_key(|partition| partition.partition_index);
-        for partition in partitions {
+    let selected = (!names.is_empty()).then_some(&names[..]);
+    let (mut topics, mut logs) = (Vec::new(), SortedMap::new());
+    // Without a quorum, a dead broker stays the leader. Its partitions are listed anyway.
+    let listed = cluster.retry(|cluster| {
+        topics = cluster.topics(selected)?;
+        cluster.add_offset_ranges(&topics, &mut logs)
+    });
+    topics.dyn_sort_by(|a, b| a.name.cmp(&b.name));
+    let mut results = Vec::new();
+    for mut topic in topics {
+        let name = name(&topic);
+        results.push(check_error(topic.error_code, None).with_context(|| format!("topic {name}")));
+        topic.partitions.dyn_sort_by_key(|partition| partition.partition_index);
+        for partition in topic.partitions {
             let index = partition.partition_index;
-            let log = offsets.as_ref().ok().and_then(|offsets| offsets.get(&index));
+            let log = logs.get(&TopicPartition::new(StrBytes::from_string(name.clone()), index));
             let ids = |nodes: &[BrokerId]| nodes.iter().map(|id| id.0).collect::<Value>();
             rows.push(vec![
                 name.clone().into(),
@@ -141,8 +140,9 @@ fn describe(cluster: &mut Cluster, mut names: Vec<String>, rows: &mut Vec<Vec<Va
                 log.map(|log| log.end).into(),
             ]);
         }
-        offsets.map(drop)
-    })
+    }
+    results.push(listed);
+    for_each_reporting(results, |result| result)
 }
 
 fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool) -> anyhow::Result<()> {
@@ -178,11 +178,14 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
     let topics = Vec::from_iter(parsed.into_iter().map(topic));
     for_each_reporting(topics, |topic| {
         let name = topic.name.0.clone();
+        let requested = (topic.num_partitions, topic.replication_factor);
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
         let created = cluster.retry(|cluster| {
             let result = only(cluster.send(7, &request)?.topics)?;
             check_error(result.error_code, result.error_message.as_deref())?;
-            Ok((result.num_partitions, result.replication_factor))
+            // Kafka reports these numbers since version 2.4.
+            let reported = (result.num_partitions, result.replication_factor);
+            Ok(if result.num_partitions > 0 { reported } else { requested })
         });
         let (partitions, replicas) = created.with_context(|| format!("topic {name}"))?;
         output::line(&if json {

@@ -79,9 +79,10 @@ pub(super) fn run(arguments: Arguments, session: &mut Session<'_>) -> anyhow::Re
             description.members == 0,
             "group {group} has members, and klamm's version of this tool cannot join it"
         );
-        for (index, position) in &mut consumer.positions {
-            *position =
-                description.committed.get(&(arguments.topic.clone(), *index)).copied().unwrap_or(*position);
+        for ((topic, index), offset) in &description.committed {
+            if *topic == arguments.topic {
+                consumer.positions.insert(*index, *offset);
+            }
         }
     }
     let mut committed = None;

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use bytes::Bytes;
 use clap::{ArgGroup, Args, ValueEnum};
 use kafka_protocol::protocol::StrBytes;
 use klamm_net::client::blocking::{error_code, is_retriable};
@@ -14,9 +13,9 @@ use klamm_server::records::{BATCH_BYTES, Encoders};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::{InitProducerIdRequest, ProduceRequest, TopicName};
-use klamm_wire::{BatchBuilder, Compression, ErrorCode};
+use klamm_wire::{BatchBuilder, Compression, ErrorCode, RecordBatch};
 
-use crate::client::{ClientOptions, Cluster, Topic, check_error};
+use crate::client::{ClientOptions, Cluster, Partition, Topic, check_error};
 use crate::errors::UsageError;
 use crate::help::{Group, HelpLayout as _};
 use crate::output;
@@ -142,6 +141,8 @@ pub(crate) struct Producer {
     cluster: Cluster,
     name: String,
     topic: Topic,
+    /// The partitions for records without a key: those that have a leader, or else all.
+    available: Vec<i32>,
     acks: i16,
     /// The producer id and epoch, if the producer is idempotent.
     producer_id: Option<(i64, i16)>,
@@ -176,6 +177,7 @@ impl Producer {
         Ok(Self {
             cluster,
             name: name.to_owned(),
+            available: available_partitions(name, &topic),
             topic,
             acks,
             producer_id,
@@ -230,6 +232,9 @@ impl Producer {
                      --partition to send all records to one partition"
                 ));
             }
+            None if record.key.is_none() => {
+                self.available[record.default_partition(self.count, self.available.len())]
+            }
             None => {
                 self.topic.partitions[record.default_partition(self.count, self.topic.partitions.len())].index
             }
@@ -250,15 +255,28 @@ impl Producer {
 
     fn flush(&mut self) -> anyhow::Result<()> {
         for (partition, batch) in std::mem::take(&mut self.batches) {
-            let records = batch.build()?.to_bytes();
-            self.send(partition, records)
+            self.send_or_split(partition, &batch.build()?)
                 .with_context(|| format!("cannot produce to {}-{partition}", self.name))?;
         }
         Ok(())
     }
 
-    fn send(&mut self, partition: i32, records: Bytes) -> anyhow::Result<()> {
-        let data = PartitionProduceData::default().with_index(partition).with_records(Some(records));
+    /// Sends a batch, or its halves if it is too large for the topic (KIP-126).
+    fn send_or_split(&mut self, partition: i32, batch: &RecordBatch) -> anyhow::Result<()> {
+        let Err(error) = self.send(partition, batch) else { return Ok(()) };
+        let is_too_large =
+            matches!(error_code(&error), Some(ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge));
+        if !is_too_large || batch.header.last_offset_delta == 0 {
+            return Err(error);
+        }
+        for half in halves(batch)? {
+            self.send_or_split(partition, &half)?;
+        }
+        Ok(())
+    }
+
+    fn send(&mut self, partition: i32, batch: &RecordBatch) -> anyhow::Result<()> {
+        let data = PartitionProduceData::default().with_index(partition).with_records(Some(batch.to_bytes()));
         let topic = TopicProduceData::default()
             .with_name(TopicName(StrBytes::from_string(self.name.clone())))
             .with_partition_data(vec![data]);
@@ -278,6 +296,7 @@ impl Producer {
             let target = self.topic.partition(partition).context("the partition does not exist")?;
             let leader = cluster.broker(target.require_leader(&self.name)?)?;
             let result = leader.send(9, &request).and_then(|response| {
+                leader.throttle(response.throttle_time_ms);
                 let mut results = response.responses.iter().flat_map(|topic| &topic.partition_responses);
                 let result = results.next().context("the response does not contain the partition")?;
                 check_error(result.error_code, result.error_message.as_deref())
@@ -287,6 +306,39 @@ impl Producer {
             })
         })
     }
+}
+
+/// Returns the partitions that have a leader, or else all (`BuiltInPartitioner`). A warning names
+/// those that it omits.
+fn available_partitions(name: &str, topic: &Topic) -> Vec<i32> {
+    let has_leader = topic.partitions.iter().any(|partition| partition.leader >= 0);
+    let mut available = Vec::new();
+    for Partition { index, leader } in &topic.partitions {
+        if *leader >= 0 || !has_leader {
+            available.push(*index);
+        } else {
+            output::warn(&format!("{name}-{index} has no leader, so records without a key avoid it"));
+        }
+    }
+    available
+}
+
+/// Splits a batch of several records into two. Each record keeps its sequence number.
+fn halves(batch: &RecordBatch) -> anyhow::Result<Vec<RecordBatch>> {
+    let records = batch.records(usize::MAX)?;
+    let records = records.iter().collect::<Result<Vec<_>, _>>()?;
+    let (mut header, mut halves) = (batch.header, Vec::new());
+    for records in records.chunks(records.len().div_ceil(2)) {
+        let mut half = BatchBuilder::from_header(&header);
+        for (offset_delta, record) in (0..).zip(records) {
+            half.push_record(offset_delta, header.base_timestamp, record);
+        }
+        let half = halves.push_mut(half.build()?);
+        if header.has_producer_id() {
+            header.base_sequence = half.header.last_sequence().checked_add(1).unwrap_or(0);
+        }
+    }
+    Ok(halves)
 }
 
 /// Returns whether a batch may be in the log although its request failed with a retriable error.

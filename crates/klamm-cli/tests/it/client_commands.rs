@@ -1,6 +1,15 @@
 //! Tests of `topics`, `produce`, `consume` and `groups` against a cluster.
 
-use crate::process::{KlammProcess, klamm, klamm_ok};
+use std::io::{BufRead as _, BufReader};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use klamm_net::client::blocking::{ClientSecurityConfig, Connection, Timeouts};
+use klamm_wire::BatchBuilder;
+use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use klamm_wire::messages::{ProduceRequest, TopicName};
+
+use crate::process::{KlammProcess, klamm, klamm_ok, klamm_with_stdin};
 
 #[test]
 fn records_round_trip_with_every_codec() {
@@ -188,4 +197,108 @@ fn leaderless_partition_error_names_the_partition() {
         let printed = String::from_utf8_lossy(&output.stderr);
         assert_eq!(printed, "klamm: orders-0 has no leader; run `klamm doctor` for details\n");
     }
+}
+
+fn step(served: &KlammProcess, steps: &str) {
+    klamm_ok(&["step", "--url", served.line["http"].as_str().unwrap(), steps], "");
+}
+
+/// Returns the number of requests of one API that clients have sent.
+fn requests(served: &KlammProcess, api: &str) -> usize {
+    let response = served.http("localhost", &format!("GET /v1/requests?api={api}"), "");
+    response.matches(&format!("\"api\":\"{api}\"")).count()
+}
+
+#[test]
+fn available_partitions_are_used_while_one_is_offline() {
+    let served = KlammProcess::start(&["--http", "0", "--topic", "t:3:1"]);
+    let at = ["--bootstrap-server", served.bootstrap(), "--retry-timeout", "1s"];
+    klamm_ok(&[&["produce", "t"], &at[..]].concat(), "a\nb\nc\n");
+    step(&served, "stop 3");
+    let produced = klamm_with_stdin(&[&["produce", "t"], &at[..]].concat(), b"d\ne\nf\n");
+    assert!(produced.status.success(), "{produced:?}");
+    assert_eq!(String::from_utf8_lossy(&produced.stderr).matches("has no leader").count(), 1);
+
+    assert_eq!(klamm_ok(&[&["consume", "t", "--count", "5"], &at[..]].concat(), "").lines().count(), 5);
+    // The end of the topic is unknown, so `--exit` fails after it has printed the rest.
+    let consumed = klamm(&[&["consume", "t", "--exit"], &at[..]].concat());
+    assert_eq!((consumed.status.code(), consumed.stdout.lines().count()), (Some(1), 5), "{consumed:?}");
+    assert!(String::from_utf8_lossy(&consumed.stderr).contains("has no leader"), "{consumed:?}");
+}
+
+#[test]
+fn offline_partition_is_read_once_it_has_a_leader() {
+    let served = KlammProcess::start(&["--http", "0", "--topic", "t:3:1"]);
+    let at = ["--bootstrap-server", served.bootstrap()];
+    klamm_ok(&[&["produce", "t"], &at[..]].concat(), "a\nb\nc\n");
+    step(&served, "stop 3");
+    let mut consumer = Command::new(env!("CARGO_BIN_EXE_klamm"));
+    let mut consumer =
+        consumer.args(["consume", "t", "--exit"]).args(at).stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(consumer.stdout.take().unwrap()).lines();
+    assert_eq!(lines.by_ref().take(2).count(), 2);
+    step(&served, "start 3");
+    assert_eq!(lines.count(), 1);
+    assert!(consumer.wait().unwrap().success());
+}
+
+#[test]
+fn batch_that_is_too_large_is_split_in_order() {
+    let served = KlammProcess::start(&["--brokers", "1"]);
+    let at = ["--bootstrap-server", served.bootstrap()];
+    let lines: String = (0..2_000).map(|number| format!("{number:0100}\n")).collect();
+    for (topic, options) in
+        [("idempotent", ["--acks", "all"]), ("plain", ["--acks", "1"]), ("gzip", ["--compression", "gzip"])]
+    {
+        klamm_ok(&[&["topics", "create", topic, "--config", "max.message.bytes=2000"], &at[..]].concat(), "");
+        klamm_ok(&[&["produce", topic], &options[..], &at[..]].concat(), &lines);
+        assert_eq!(
+            klamm_ok(&[&["consume", topic, "--exit", "--raw"], &at[..]].concat(), ""),
+            lines,
+            "{topic}"
+        );
+    }
+    let output = klamm_with_stdin(&[&["produce", "plain"], &at[..]].concat(), &[b'x'; 3_000]);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("MESSAGE_TOO_LARGE"), "{output:?}");
+}
+
+#[test]
+fn topics_are_described_with_two_requests_to_each_leader() {
+    let topics = ["--topic", "a:3", "--topic", "b:3", "--topic", "c:3"];
+    let served = KlammProcess::start(&[&["--http", "0", "--report"], &topics[..]].concat());
+    let described = klamm_ok(&["topics", "describe", "--bootstrap-server", served.bootstrap()], "");
+    assert_eq!(described.lines().count(), 10, "{described}");
+    assert_eq!(requests(&served, "Metadata"), 1);
+}
+
+#[test]
+fn throttled_connection_waits_longer_than_its_request_timeout() {
+    let served = KlammProcess::start(&["--brokers", "1", "--http", "0", "--topic", "t"]);
+    step(&served, "alter-quota client-id=klamm producer_byte_rate=1000");
+    let timeouts = Timeouts { request: Duration::from_secs(2), ..Timeouts::default() };
+    let mut connection =
+        Connection::open(served.bootstrap(), &ClientSecurityConfig::default(), timeouts).unwrap();
+    let mut batch = BatchBuilder::new();
+    batch.push(klamm_server::records::record::now(), None, Some(&[0; 13_000]), &[]);
+    let partition = PartitionProduceData::default().with_records(Some(batch.build().unwrap().to_bytes()));
+    let topic =
+        TopicProduceData::default().with_name(TopicName("t".into())).with_partition_data(vec![partition]);
+    let request = ProduceRequest::default().with_acks(1).with_topic_data(vec![topic]);
+    let throttle_time_ms = connection.send(9, &request).unwrap().throttle_time_ms;
+    assert!(throttle_time_ms > 2_500, "{throttle_time_ms}");
+    connection.throttle(throttle_time_ms);
+    connection.send(9, &request).unwrap();
+}
+
+/// In ZooKeeper mode, only the controller accepts these requests.
+#[test]
+fn topics_are_created_and_deleted_through_the_controller() {
+    let served = KlammProcess::start(&["--http", "0"]);
+    step(
+        &served,
+        "fault CreateTopics to=1 error=NOT_CONTROLLER; fault DeleteTopics to=1 error=NOT_CONTROLLER",
+    );
+    let first = served.bootstrap().split(',').next().unwrap();
+    klamm_ok(&["topics", "create", "t", "--bootstrap-server", first], "");
+    assert_eq!(klamm_ok(&["topics", "delete", "t", "--bootstrap-server", first], ""), "deleted t\n");
 }

@@ -5,10 +5,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use kafka_protocol::protocol::{Request, StrBytes};
+use klamm_common::TopicPartition;
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
+use klamm_wire::messages::metadata_response::MetadataResponseTopic;
 use klamm_wire::messages::{
     BrokerId, FindCoordinatorRequest, ListOffsetsRequest, MetadataRequest, MetadataResponse, TopicName,
 };
@@ -133,7 +135,8 @@ impl Cluster {
     }
 
     /// Repeats an operation, with exponential backoff, while it fails with a retriable error. Each
-    /// attempt should look up leaders and coordinators again.
+    /// attempt should look up leaders and coordinators again. After `NOT_CONTROLLER`,
+    /// [`send`](Self::send) uses the controller.
     ///
     /// # Errors
     ///
@@ -160,10 +163,22 @@ impl Cluster {
                 {
                     std::thread::sleep(backoff);
                     backoff = MAX_BACKOFF.min(backoff * 2);
+                    if error_code(&error) == Some(ErrorCode::NotController) {
+                        // If there is no controller yet, the next attempt reports that.
+                        let _ = self.switch_to_controller();
+                    }
                 }
                 result => return result,
             }
         }
+    }
+
+    /// Replaces the bootstrap broker with the controller. In ZooKeeper mode, the other brokers do
+    /// not forward requests to it.
+    fn switch_to_controller(&mut self) -> anyhow::Result<()> {
+        let controller = self.metadata(Some(Vec::new()), false)?.controller_id.0;
+        self.bootstrap_connection = self.open(controller)?;
+        Ok(())
     }
 
     /// Sends a request to the bootstrap broker. If that connection has failed, uses any other known
@@ -192,15 +207,20 @@ impl Cluster {
         if !self.brokers.contains_key(&id) {
             self.metadata(Some(Vec::new()), false)?;
         }
+        self.connections.retain(|id, connection| self.brokers.contains_key(id) && !connection.is_broken());
+        if !self.connections.contains_key(&id) {
+            let connection = self.open(id)?;
+            self.connections.insert(id, connection);
+        }
+        Ok(self.connections.get_mut(&id).expect("the connection has just been opened"))
+    }
+
+    fn open(&self, id: i32) -> anyhow::Result<Connection> {
         let missing = || Transient(format!("broker {id} is not in the cluster metadata"));
         let address = self.brokers.get(&id).ok_or_else(missing)?;
-        self.connections.retain(|_, connection| !connection.is_broken());
-        match self.connections.entry(id) {
-            klamm_sorted::Entry::Occupied(entry) => Ok(entry.into_mut()),
-            klamm_sorted::Entry::Vacant(entry) => Ok(entry.insert(match &self.in_process {
-                Some(brokers) => Connection::in_process(brokers, Some(id))?,
-                None => Connection::open(address, &self.security, Timeouts::default())?,
-            })),
+        match &self.in_process {
+            Some(brokers) => Connection::in_process(brokers, Some(id)),
+            None => Connection::open(address, &self.security, Timeouts::default()),
         }
     }
 
@@ -255,6 +275,27 @@ impl Cluster {
         self.retry_within(limit, |cluster| cluster.fetch_topic(name, create))
     }
 
+    /// Returns the metadata of the given topics, or of all topics for `None`. It waits briefly for
+    /// topics that have just been created. A topic that does not exist has an error code.
+    ///
+    /// # Errors
+    ///
+    /// See [`send`](Self::send).
+    pub fn topics(&mut self, names: Option<&[String]>) -> anyhow::Result<Vec<MetadataResponseTopic>> {
+        let start = Instant::now();
+        let timeout = PROPAGATION_TIME.min(self.retry_timeout);
+        loop {
+            let topics = self.metadata(names.map(<[String]>::to_vec), false)?.topics;
+            let is_pending = |topic: &MetadataResponseTopic| {
+                ErrorCode::from_code(topic.error_code).is_some_and(ErrorCode::is_retriable)
+            };
+            if !topics.iter().any(is_pending) || start.elapsed() >= timeout {
+                return Ok(topics);
+            }
+            std::thread::sleep(FIRST_BACKOFF);
+        }
+    }
+
     /// Like [`topic`](Self::topic), but makes only one attempt.
     ///
     /// # Errors
@@ -288,6 +329,39 @@ impl Cluster {
         Ok(starts.into_iter().filter_map(|(index, start)| Some((index, start..*ends.get(&index)?))).collect())
     }
 
+    /// Adds the range of offsets of each partition that has a leader to `ranges`, with two requests
+    /// to each leader.
+    ///
+    /// # Errors
+    ///
+    /// Returns the first error of a leader, after the other leaders have responded.
+    pub fn add_offset_ranges(
+        &mut self,
+        topics: &[MetadataResponseTopic],
+        ranges: &mut SortedMap<TopicPartition, Range<i64>>,
+    ) -> anyhow::Result<()> {
+        let mut by_leader: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
+        for topic in topics {
+            let Some(name) = &topic.name else { continue };
+            for partition in topic.partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
+                let name = TopicPartition::new(name.0.clone(), partition.partition_index);
+                by_leader.entry(partition.leader_id.0).or_default().push(name);
+            }
+        }
+        let mut result = Ok(());
+        for (leader, partitions) in by_leader {
+            let listed = self.list_offsets(leader, &partitions, OffsetSpec::Earliest).and_then(|starts| {
+                let ends = self.list_offsets(leader, &partitions, OffsetSpec::Latest)?;
+                for (name, start) in starts {
+                    ranges.extend(ends.get(&name).map(|end| (name, start..*end)));
+                }
+                Ok(())
+            });
+            result = result.and(listed);
+        }
+        result
+    }
+
     /// Returns the earliest or latest offsets of the given partitions.
     ///
     /// # Errors
@@ -300,26 +374,46 @@ impl Cluster {
         partitions: &[Partition],
         position: OffsetSpec,
     ) -> anyhow::Result<SortedMap<i32, i64>> {
-        let mut offsets = SortedMap::new();
-        let mut by_leader: SortedMap<i32, Vec<ListOffsetsPartition>> = SortedMap::new();
+        let topic = StrBytes::from_string(name.to_owned());
+        let mut by_leader: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
         for partition in partitions {
-            let query = ListOffsetsPartition::default()
-                .with_partition_index(partition.index)
-                .with_timestamp(position as i64);
-            by_leader.entry(partition.require_leader(name)?).or_default().push(query);
+            let led = by_leader.entry(partition.require_leader(name)?).or_default();
+            led.push(TopicPartition::new(topic.clone(), partition.index));
         }
+        let mut offsets = SortedMap::new();
         for (leader, partitions) in by_leader {
-            let topic = ListOffsetsTopic::default()
-                .with_name(TopicName(StrBytes::from_string(name.to_owned())))
-                .with_partitions(partitions);
-            let request =
-                ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-            let response = self.broker(leader)?.send(7, &request)?;
-            for partition in response.topics.into_iter().flat_map(|topic| topic.partitions) {
-                check_error(partition.error_code, None).with_context(|| {
-                    format!("cannot list the offset of {name}-{}", partition.partition_index)
-                })?;
-                offsets.insert(partition.partition_index, partition.offset);
+            let listed = self.list_offsets(leader, &partitions, position)?;
+            offsets.extend(listed.into_iter().map(|(name, offset)| (name.partition, offset)));
+        }
+        Ok(offsets)
+    }
+
+    /// Sends one ListOffsets request. The partitions of each topic must be adjacent.
+    fn list_offsets(
+        &mut self,
+        leader: i32,
+        partitions: &[TopicPartition],
+        position: OffsetSpec,
+    ) -> anyhow::Result<SortedMap<TopicPartition, i64>> {
+        let query = |name: &TopicPartition| {
+            ListOffsetsPartition::default()
+                .with_partition_index(name.partition)
+                .with_timestamp(position as i64)
+        };
+        let topics = partitions.chunk_by(|first, second| first.topic == second.topic).map(|partitions| {
+            ListOffsetsTopic::default()
+                .with_name(TopicName(partitions[0].topic.clone()))
+                .with_partitions(partitions.iter().map(query).collect())
+        });
+        let request =
+            ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(topics.collect());
+        let mut offsets = SortedMap::new();
+        for topic in self.broker(leader)?.send(7, &request)?.topics {
+            for partition in topic.partitions {
+                let name = TopicPartition::new(topic.name.0.clone(), partition.partition_index);
+                check_error(partition.error_code, None)
+                    .with_context(|| format!("cannot list the offset of {name}"))?;
+                offsets.insert(name, partition.offset);
             }
         }
         Ok(offsets)

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use bytes::{Bytes, BytesMut};
@@ -48,6 +49,8 @@ pub struct Connection {
     /// The error of a failed reconnection. It is not attempted again, so that a hung broker does
     /// not cost a timeout for every request.
     reconnect_error: Option<String>,
+    /// The time until which the broker reads no request, because the client has exceeded a quota.
+    throttled_until: Option<Instant>,
 }
 
 impl Connection {
@@ -86,6 +89,7 @@ impl Connection {
             correlation_id: 0,
             is_broken: false,
             reconnect_error: None,
+            throttled_until: None,
         };
         let api_versions = connection
             .round_trip(0, &ApiVersionsRequest::default())
@@ -152,9 +156,19 @@ impl Connection {
     /// Returns an error if there is no such version, the request times out, or the response cannot
     /// be decoded.
     pub fn send<R: Request>(&mut self, max_version: i16, request: &R) -> anyhow::Result<R::Response> {
+        if let Some(end) = self.throttled_until.take() {
+            std::thread::sleep(end.saturating_duration_since(Instant::now()));
+        }
         self.reconnect_if_broken()?;
         let version = self.version::<R>(max_version)?;
         self.round_trip(version, request)
+    }
+
+    /// Delays the next request by the `throttle_time_ms` of a response (KIP-219). The broker mutes
+    /// the connection for that time, which can exceed the request timeout.
+    pub fn throttle(&mut self, throttle_time_ms: i32) {
+        let delay = Duration::from_millis(u64::try_from(throttle_time_ms).unwrap_or(0));
+        self.throttled_until = Some(Instant::now() + delay);
     }
 
     /// Sends a read-only request. If the connection closes, sends it once more on a new connection.

@@ -26,6 +26,8 @@ pub struct StoredMetadata {
     pub image: MetadataImage,
     /// The offset after the log's last record.
     pub end_offset: i64,
+    /// The path of the segment that has unreadable bytes after that offset, if one has.
+    pub damaged_segment: Option<String>,
     /// The epoch of the log's last record, or -1 if there is none.
     last_epoch: i32,
     /// The epoch in the controller's `quorum-state`.
@@ -51,14 +53,14 @@ impl StoredMetadata {
         let dir = dir();
         let voters = ElectionState::read_voters(disk, &dir)?;
         let epoch = ElectionState::read(disk, &dir)?.epoch;
-        let publisher = load_log_dir(disk, &dir)?;
+        let (publisher, damaged_segment) = load_log_dir(disk, &dir)?;
         let end_offset = publisher.next_offset();
         if end_offset == 0 {
             return Ok(None);
         }
         let image = publisher.into_image();
         let last_epoch = image.provenance.last_contained_epoch;
-        Ok(Some(Self { image, end_offset, last_epoch, epoch, voters }))
+        Ok(Some(Self { image, end_offset, damaged_segment, last_epoch, epoch, voters }))
     }
 
     /// Writes a metadata log with these records, from offset 0, to the empty disk of a controller.
@@ -126,8 +128,9 @@ fn dir() -> String {
     format!("{LOG_DIR}/{METADATA_TOPIC}-0")
 }
 
-/// Loads the latest snapshot in a log directory, and the batches after it.
-fn load_log_dir(disk: &dyn Disk, dir: &str) -> Result<MetadataPublisher, LogError> {
+/// Loads the latest snapshot in a log directory, and the batches after it. Also returns the path of
+/// the segment in which an invalid batch has ended the log.
+fn load_log_dir(disk: &dyn Disk, dir: &str) -> Result<(MetadataPublisher, Option<String>), LogError> {
     let corrupt = |name: &str, error: &dyn std::fmt::Display| LogError::Corrupt {
         path: format!("{dir}/{name}"),
         message: error.to_string(),
@@ -145,14 +148,16 @@ fn load_log_dir(disk: &dyn Disk, dir: &str) -> Result<MetadataPublisher, LogErro
     for name in names.iter().filter(|name| name.ends_with(".log")) {
         let mut batches = BatchIter::new(read(name)?);
         for batch in &mut batches {
-            let Some(batch) = batch.ok().filter(|batch| batch.crc_holds()) else { return Ok(publisher) };
+            let Some(batch) = batch.ok().filter(|batch| batch.crc_holds()) else {
+                return Ok((publisher, Some(format!("{dir}/{name}"))));
+            };
             publisher.load_batch(&batch).map_err(|error| corrupt(name, &error))?;
         }
         if !batches.rest().is_empty() {
-            break;
+            return Ok((publisher, Some(format!("{dir}/{name}"))));
         }
     }
-    Ok(publisher)
+    Ok((publisher, None))
 }
 
 /// Appends a record that makes the voters static (`kraft.version` 0), because the voter set in the

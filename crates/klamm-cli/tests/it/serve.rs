@@ -309,3 +309,31 @@ fn client_protocol_errors_are_logged() {
         assert!(line.contains("WARN") && line.contains(expected), "{line}");
     }
 }
+
+#[test]
+fn failed_start_reports_only_its_cause() {
+    let home = tempfile::tempdir().unwrap();
+    let dir = home.path().to_str().unwrap();
+    KlammProcess::start(&["--data-dir", dir]).signal("TERM");
+    std::fs::write(home.path().join("node-1/logs/meta.properties"), "").unwrap();
+    let output = klamm(&["serve", "--port", "0", "--data-dir", dir]);
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(printed.contains("meta.properties") && !printed.contains("in time"), "{printed}");
+}
+
+#[test]
+fn damaged_metadata_log_that_loses_a_topic_is_rejected_unchanged() {
+    let home = tempfile::tempdir().unwrap();
+    let dir = home.path().to_str().unwrap();
+    KlammProcess::start(&["--data-dir", dir, "--topic", "orders"]).signal("TERM");
+    let segment = home.path().join("node-100/logs/__cluster_metadata-0/00000000000000000000.log");
+    let mut bytes = std::fs::read(&segment).unwrap();
+    let name = bytes.windows(6).position(|window| window == b"orders").unwrap();
+    bytes[name] ^= 1;
+    std::fs::write(&segment, &bytes).unwrap();
+    let output = klamm(&["run", "--data-dir", dir, "--", "true"]);
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success(), "{printed}");
+    assert!(printed.contains("the metadata log is damaged") && printed.contains("orders-0"), "{printed}");
+    assert_eq!(std::fs::read(&segment).unwrap(), bytes);
+}

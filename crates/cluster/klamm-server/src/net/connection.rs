@@ -548,12 +548,12 @@ impl Connection {
                     );
                     let reason = "the client uses TLS, but the listener is plaintext";
                     self.driver.with("handshake", |state| state.fail_handshake(reason));
+                } else if let FrameError::UnsupportedVersion { key, version, min, max } = error {
+                    let reason = unsupported_version(key, version, min, max);
+                    tracing::warn!(client, error = %reason, "closing connection: invalid request");
+                    self.driver.with("handshake", |state| state.fail_handshake(&reason));
                 } else {
                     tracing::warn!(client, %error, "closing connection: invalid request");
-                    if let FrameError::UnsupportedVersion { key, version, min, max } = error {
-                        let reason = unsupported_version(key, version, min, max);
-                        self.driver.with("handshake", |state| state.fail_handshake(&reason));
-                    }
                 }
                 (self.ended, self.is_closed_by_broker) = (true, true);
                 self.received.clear();

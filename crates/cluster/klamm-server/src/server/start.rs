@@ -144,7 +144,13 @@ impl Server {
         };
         let mut server =
             Self { core, tasks_done: Mutex::new(tasks_done), startup_trace: Mutex::new(startup_trace) };
-        boot(driver, config.controllers.iter().chain(&settings.broker_nodes()), &settings.initial_state)?;
+        let booted =
+            boot(driver, config.controllers.iter().chain(&settings.broker_nodes()), &settings.initial_state);
+        if let Err(error) = booted {
+            // Dropping the server waits until every sender is gone.
+            drop(alive);
+            return Err(error);
+        }
         if settings.paused {
             driver.advance_during_startup(settings.start_timeout, |world| {
                 settings.initial_state.is_ready(world)

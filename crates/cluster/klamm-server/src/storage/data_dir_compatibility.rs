@@ -51,7 +51,7 @@ pub(crate) fn open_existing(
                 SettingsComparison { settings, image: &metadata.image, brokers: &brokers, release, legacy }
                     .warnings(),
             );
-            warnings.extend(strays(dir, &metadata.image, &brokers));
+            warnings.extend(check_strays(dir, metadata, &brokers)?);
         }
     }
     warnings.extend(keep_log_dirs(dir, &brokers, handover.as_ref().map(Handover::metadata), config)?);
@@ -269,8 +269,14 @@ impl SettingsComparison<'_> {
     }
 }
 
-/// Reports logs that are not in the metadata. Their brokers will mark them as stray.
-fn strays(dir: &DataDir, image: &MetadataImage, brokers: &[NodeId]) -> Option<String> {
+/// Returns a warning about the logs that the metadata does not have. Rejects the directory if that
+/// is because the metadata log is damaged, since a start would truncate it.
+fn check_strays(
+    dir: &DataDir,
+    metadata: &StoredMetadata,
+    brokers: &[NodeId],
+) -> Result<Option<String>, StartError> {
+    let image = &metadata.image;
     let mut names = SortedSet::new();
     for log_dir in dir.log_dirs.iter().filter(|log_dir| brokers.contains(&log_dir.node)) {
         let is_stray = |log: &&ClosedLog| {
@@ -280,6 +286,14 @@ fn strays(dir: &DataDir, image: &MetadataImage, brokers: &[NodeId]) -> Option<St
         let strays = replicas(log_dir).filter(is_stray);
         names.extend(strays.map(|log| format!("{}-{} of broker {}", log.topic, log.partition, log_dir.node)));
     }
+    if let Some(segment) = metadata.damaged_segment.as_ref().filter(|_| !names.is_empty()) {
+        return Err(dir.unusable(&format!(
+            "the metadata log is damaged: a controller's {segment} is unreadable from offset {}, so these logs \
+             are unknown: {}; restore that file, or move those logs away to start without them",
+            metadata.end_offset,
+            list(&names)
+        )));
+    }
     let line = || {
         format!(
             "these logs are not in the cluster metadata, so their directories are renamed with the \
@@ -287,7 +301,7 @@ fn strays(dir: &DataDir, image: &MetadataImage, brokers: &[NodeId]) -> Option<St
             list(&names)
         )
     };
-    (!names.is_empty()).then(line)
+    Ok((!names.is_empty()).then(line))
 }
 
 /// Adds to `log.dirs` any omitted log directory that has replicas, which the broker would otherwise

@@ -197,3 +197,24 @@ fn omitted_partitions_are_spread_evenly() {
         assert_eq!(scenario.matches(&format!("replicas=\"{broker},")).count(), 3, "{scenario}");
     }
 }
+
+#[test]
+fn config_without_a_dot_is_kept() {
+    let scenario = from_output(
+        "Topic: t PartitionCount: 1 Configs: preallocate=true\nTopic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n",
+    );
+    assert!(
+        scenario.lines().any(|line| line.starts_with("topic t") && line.contains("preallocate=")),
+        "{scenario}"
+    );
+}
+
+#[test]
+fn invalid_result_is_quoted_in_the_error() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("a.kdl").display().to_string();
+    let input = b"Topic: orders Partition: 0 Leader: 1 Replicas: 1,1 Isr: 1";
+    let output = klamm_with_stdin(&["scenario", "new", &file, "--describe", "-"], input);
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(printed.contains("topic orders") && printed.contains("1,1"), "{printed}");
+}

@@ -383,10 +383,11 @@ impl Planner<'_> {
             // Names are reused only in steps for a running cluster.
             let scope = if self.names.allows_name_reuse { "cluster" } else { "file" };
             let label = format!("this {scope} does not have exactly one partition");
-            self.diagnostics.push(
-                ScenarioError::new("missing partition", line.span, label)
-                    .help("name the partition, for example t-0"),
-            );
+            let help = match line.keyword.as_str() {
+                "load" => "name a topic, as in topic=t, or one partition, as in to=t-0",
+                _ => "name the partition, for example t-0",
+            };
+            self.diagnostics.push(ScenarioError::new("missing partition", line.span, label).help(help));
         }
         only
     }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::line::{Line, Spanned, Value};
+use crate::syntax::validate::is_config;
 
 /// Accessors for a line's arguments and properties.
 pub(super) trait LineValues {
@@ -57,7 +58,7 @@ impl LineValues for Line {
     }
 
     fn configs(&self) -> Vec<(String, String)> {
-        let configs = self.props.iter().filter(|(name, _)| name.contains('.'));
+        let configs = self.props.iter().filter(|(name, _)| is_config(name));
         configs.filter_map(|(name, value)| Some((name.clone(), config(&value.value)?))).collect()
     }
 }

@@ -126,6 +126,11 @@ fn article(name: &str) -> String {
     format!("{} {name}", if vowel { "an" } else { "a" })
 }
 
+/// Returns whether a property is a Kafka configuration key. Only one of those has no dot.
+pub(crate) fn is_config(name: &str) -> bool {
+    name.contains('.') || name == "preallocate"
+}
+
 fn check_props(keyword: &Keyword, line: &Line, diagnostics: &mut Vec<ScenarioError>) {
     for (name, value) in &line.props {
         if diagnostics.len() > MAX_ERRORS {
@@ -133,7 +138,7 @@ fn check_props(keyword: &Keyword, line: &Line, diagnostics: &mut Vec<ScenarioErr
         }
         if let Some(prop) = keyword.prop(name) {
             check_value(prop.kind, name, value, diagnostics);
-        } else if keyword.configs && name.contains('.') {
+        } else if keyword.configs && is_config(name) {
             check_value(Kind::Any, name, value, diagnostics);
         } else {
             let diagnostic = ScenarioError::new(

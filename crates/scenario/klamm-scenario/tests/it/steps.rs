@@ -188,6 +188,7 @@ fn invalid_load_and_offset_steps_are_rejected_before_running() {
     };
     for (lines, text) in [
         ("load p every=1us", "a load is limited to 1000 records per second; "),
+        ("topic u\nload p", "missing partition; name a topic, as in topic=t, or one partition, as in to=t-0"),
         ("end-load p", "`p` has no background load; start one first with `load p`"),
         (
             "producer x transactional-id=X\nload x",

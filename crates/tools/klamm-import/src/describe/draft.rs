@@ -6,7 +6,7 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use klamm_common::NodeId;
 use klamm_common::config::validate_static_broker_config;
 use klamm_scenario::syntax::MAX_LEN;
-use klamm_scenario::{Line, Scenario, Value, run_analyzed};
+use klamm_scenario::{Line, OpenError, Scenario, Value, run_analyzed};
 use klamm_sorted::SortedMap;
 use klamm_wire::KafkaVersion;
 use klamm_world::controller_ids;
@@ -286,7 +286,7 @@ impl Draft {
             MAX_LEN >> 20
         );
         let run = run_analyzed("scenario", &text)
-            .map_err(|error| anyhow!("{error}"))
+            .map_err(|error| describe_error(&error, &text))
             .context("klamm cannot create this cluster")?;
         for (lines, part) in [
             (&mut self.steps, "some steps"),
@@ -340,4 +340,19 @@ fn value(text: &str) -> Value {
         (_, Ok(flag)) => flag.into(),
         _ => text.into(),
     }
+}
+
+/// Describes why the scenario `text` cannot run. The user never sees that text, so an invalid
+/// line is quoted.
+fn describe_error(error: &OpenError, text: &str) -> anyhow::Error {
+    if let OpenError::Invalid(errors) = error
+        && let Some((line, _, first)) = errors.with_locations().next()
+    {
+        // A line in a block needs the line that opens it, which names the topic.
+        let lines = Vec::from_iter(text.lines().take(line));
+        let start = lines.iter().rposition(|line| !line.starts_with(' ')).unwrap_or(0);
+        let opening = if start + 1 < line { format!("{} … ", lines[start]) } else { String::new() };
+        return anyhow!("{first}, in `{opening}{}`", lines.last().unwrap_or(&"").trim());
+    }
+    anyhow!("{error}")
 }

@@ -144,3 +144,11 @@ fn catch_up_timeout_lengthens_the_waits_of_an_included_scenario() {
         );
     }
 }
+
+#[test]
+fn field_with_the_offset_of_a_moved_input_is_undecided() {
+    let Some(relay) = Relay::new("lineage", 12) else { return };
+    let texts = ["The input has other offsets than without faults", "--ignore-field out=value.source"];
+    relay.explore("--scenario APP-01", 2, &texts);
+    relay.explore("--scenario APP-01 --ignore-field out=value.source", 0, &["PASSED under"]);
+}

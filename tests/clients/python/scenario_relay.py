@@ -54,8 +54,10 @@ while True:
     total += order
     if BEHAVIOUR == "drops":
         producer.produce("out", record.value())
+    elif BEHAVIOUR == "lineage":
+        deliver(json.dumps({"order": order, "source": record.offset()}))
     else:
         deliver(f"total {total}" if BEHAVIOUR == "total" else record.value())
-    if BEHAVIOUR in ("safe", "total", "stalls"):
+    if BEHAVIOUR in ("safe", "total", "stalls", "lineage"):
         with suppress(KafkaException):
             consumer.commit(record, asynchronous=False)

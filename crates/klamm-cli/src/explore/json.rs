@@ -58,7 +58,9 @@ pub(super) fn unexplored(Unexplored { id, reason, .. }: &Unexplored) -> Value {
 fn trial(test: &Test, trial: &Trial, is_virtual: bool) -> Value {
     let Trial { plan, verdict, class, run, failed_runs, fired_runs, .. } = trial;
     let caused_by = match verdict {
-        Verdict::Failed | Verdict::MaybeLost | Verdict::Accepted => Some("application"),
+        Verdict::Failed | Verdict::MaybeLost | Verdict::MaybeOffset | Verdict::Accepted => {
+            Some("application")
+        }
         Verdict::OwnClient | Verdict::MaybeOwnClient => Some("own-client"),
         Verdict::ShortWait | Verdict::AcceptedShortWait => Some("short-wait"),
         Verdict::Flaky
@@ -70,7 +72,10 @@ fn trial(test: &Test, trial: &Trial, is_virtual: bool) -> Value {
     let name = match verdict {
         Verdict::Passed => "passed",
         Verdict::NeverFired => "never-fired",
-        _ if caused_by.is_none() => "flaky",
+        Verdict::Flaky => "flaky",
+        Verdict::OwnClient => "caused-by-test",
+        _ if verdict.is_accepted() => "accepted",
+        _ if verdict.is_undecided() => "undecided",
         _ if run.result.ending == Ending::TimedOut => "timed-out",
         _ => "failed",
     };

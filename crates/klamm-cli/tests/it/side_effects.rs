@@ -60,6 +60,7 @@ fn dead_letter_is_counted_as_such_and_keeps_its_class() {
     explored
         .assert(0, &["1 dead letter went to dlq instead of out: b.", "PASSED: 1 fault caused dead letters."]);
     assert_eq!(explored.json["accepted"][0]["class"], "duplicate");
+    assert_eq!(explored.json["runs"][0]["verdict"], "accepted");
     assert_eq!(explored.json["side_effects"][0]["kind"], "dead-letters");
 }
 

@@ -227,6 +227,9 @@ pub(crate) fn qualification(trial: &Trial) -> Option<String> {
              has lost.",
             run.evidence.extra_wait.as_secs_f64()
         ),
+        Verdict::MaybeOffset => {
+            "The input has other offsets than without faults, so a field that depends on them differs too.".to_owned()
+        }
         Verdict::ShortWait | Verdict::AcceptedShortWait => format!(
             "The test also fails if the cluster only pauses for {:.1} s, so its wait is too short to show a \
              recovery.",

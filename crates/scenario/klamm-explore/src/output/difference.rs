@@ -129,6 +129,10 @@ impl Difference {
         !self.changed.is_empty() || !self.unexpected.is_empty() || self.failed_detail().is_some()
     }
 
+    pub(crate) fn has_only_changed_fields(&self) -> bool {
+        !self.changed.is_empty() && self.unexpected.is_empty() && self.failed_detail().is_none()
+    }
+
     fn failed_detail(&self) -> Option<&ChangedDetail> {
         self.details.iter().find(|change| change.is_failure)
     }

@@ -7,7 +7,7 @@ use klamm_server::plan::describe_service;
 use klamm_sorted::SortedSet;
 
 use super::progress::{Lag, Reading};
-use super::{Delivery, Output, ServiceEvidence, ServiceState, Timing};
+use super::{Delivery, Input, Output, ServiceEvidence, ServiceState, Timing};
 use crate::class::Class;
 use crate::explanation::Suggestion;
 use crate::options::Options;
@@ -106,6 +106,13 @@ impl Expectation {
         output.map_or(0, |output| self.output.compare(output).missing_count())
     }
 
+    /// Returns whether an input has another offset than without faults.
+    fn has_moved_input(&self, state: &ServiceState) -> bool {
+        let offset = |input: &Input| Some(input.record.position.as_ref()?.offset);
+        let mut pairs = self.states[1].inputs.iter().zip(&state.inputs);
+        pairs.any(|(usual, input)| offset(usual).zip(offset(input)).is_some_and(|(usual, now)| usual != now))
+    }
+
     /// Like [`Self::assess`], for a caller that has compared the outputs.
     pub(super) fn assess_with<'a>(
         &self,
@@ -128,6 +135,7 @@ impl Expectation {
             is_compared: !self.output.is_empty(),
             has_missing_record,
             has_changed_record: difference.has_changes(),
+            may_show_offsets: difference.has_only_changed_fields() && self.has_moved_input(state),
             has_duplicate: difference.has_duplicates(),
             has_input_left: !state.is_fed || lag.is_some() || may_lack_input,
             commits: self.reading.commits(),

@@ -232,6 +232,8 @@ pub(crate) struct ServiceEvidence {
     pub(crate) has_missing_record: bool,
     /// A record has other values than expected, or is not expected at all.
     pub(crate) has_changed_record: bool,
+    /// Only the values of fields have changed, and an input has another offset than without faults.
+    pub(crate) may_show_offsets: bool,
     /// An expected record has an extra copy, or an input is in a dead letter topic.
     pub(crate) has_duplicate: bool,
     /// Some group or consumer of the service has records left to fetch or commit.

@@ -37,6 +37,8 @@ pub enum Verdict {
     /// A record may be lost: it may explain a failure that would not count, or a killed service
     /// never wrote it.
     MaybeLost,
+    /// A field has another value, which may come from the offset of an input that has moved.
+    MaybeOffset,
     /// The test also fails if the cluster only pauses, so it does not show a recovery.
     ShortWait,
     /// A record was dropped or stuck, but not again or not because of the fault.
@@ -63,6 +65,7 @@ impl Verdict {
             Self::Failed => 1,
             Self::MaybeOwnClient
             | Self::MaybeLost
+            | Self::MaybeOffset
             | Self::ShortWait
             | Self::Unrepeated
             | Self::Unconfirmed => 2,
@@ -377,6 +380,8 @@ fn judge(
         return Ok(Verdict::MaybeOwnClient);
     } else if class == Class::Lost && run.was_killed && run.has_unnoticed_drop() {
         return Ok(Verdict::MaybeLost);
+    } else if class == Class::Changed && run.service.as_ref().is_some_and(|it| it.may_show_offsets) {
+        return Ok(Verdict::MaybeOffset);
     } else if is_proven {
         return Ok(Verdict::Failed);
     } else if run.looks_like_own_client && run.has_fired {

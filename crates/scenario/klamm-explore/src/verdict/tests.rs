@@ -304,6 +304,7 @@ fn examples(rule: usize) -> Vec<Case> {
             let cancelled = |run| of(run).knowing(|facts| facts.is_cancelled = true);
             vec![cancelled(stuck()), cancelled(error()).allow("error")]
         }
+        23 => vec![once(service(|it| (it.has_changed_record, it.may_show_offsets) = (true, true)))],
         _ => panic!("rule {rule} has no examples"),
     }
 }
@@ -326,7 +327,7 @@ fn documented_rules_decide_their_examples() {
     let page = std::fs::read_to_string(path).unwrap();
     let is_rule = |line: &&str| line.split('|').nth(1).is_some_and(|cell| cell.trim().parse::<u8>().is_ok());
     let rows: Vec<_> = page.lines().filter(is_rule).collect();
-    assert_eq!(rows.len(), 22);
+    assert_eq!(rows.len(), 23);
     for row in rows {
         let cells: Vec<_> = row.split('|').map(str::trim).collect();
         let ["", rule, _, classes, verdict, exit_code, ""] = cells[..] else { panic!("{row}") };

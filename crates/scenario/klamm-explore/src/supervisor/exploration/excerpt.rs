@@ -10,6 +10,8 @@ const MAX_LEN: usize = 200;
 const MAX_LINES: usize = 4;
 /// The number of log lines that a process may print between its fatal error and its exit.
 const MAX_SHUTDOWN_LINES: usize = 5;
+/// The same for an error with a stack trace, which is more likely to be the cause of the exit.
+const MAX_LINES_AFTER_TRACE: usize = 100;
 
 /// Returns the first failure that pytest, `cargo test`, `go test`, Jest, Vitest, `node --test`,
 /// Maven or Gradle prints, or else the first assertion error, or else Python's last exception, or
@@ -144,7 +146,25 @@ pub(super) fn last_error(output: &str) -> Option<String> {
         lines.iter().rfind(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "));
     let rust_panic = lines.windows(2).rfind(|pair| is_rust_panic(pair[0])).map(|pair| &pair[1]);
     let exception = lines.iter().rev().take(MAX_SHUTDOWN_LINES + 1).find(is_exception);
-    last_line(go_panic.or(rust_panic).or(exception).copied().unwrap_or(&output))
+    let error = go_panic.or(rust_panic).or(exception).copied();
+    last_line(error.or_else(|| exception_with_trace(&output)).unwrap_or(&output))
+}
+
+/// Returns the last line that precedes the frames of a JVM or Node.js, or follows those of Python.
+fn exception_with_trace(output: &str) -> Option<&str> {
+    let lines = Vec::from_iter(output.lines());
+    let is_indented = |line: &str| line.starts_with(char::is_whitespace);
+    let is_frame = |line: &str, start: &str| is_indented(line) && line.trim_start().starts_with(start);
+    let messages = lines.iter().enumerate().rev().filter(|(_, line)| !line.is_empty() && !is_indented(line));
+    for (index, line) in messages.take(MAX_LINES_AFTER_TRACE) {
+        let mut before = lines[..index].iter().rev().take_while(|line| is_indented(line));
+        if lines.get(index + 1).is_some_and(|next| is_frame(next, "at "))
+            || before.any(|line| is_frame(line, "File "))
+        {
+            return Some(line);
+        }
+    }
+    None
 }
 
 #[cfg(test)]
@@ -164,6 +184,13 @@ mod tests {
             ),
             ("started", "panic: full", "\ngoroutine 1 [running]:\nmain.main()\n\t/a.go:3\nexit status 2"),
             ("thread 'main' panicked at a.rs:1:1:", "full", "note: run with `RUST_BACKTRACE=1`"),
+            (
+                "Traceback (most recent call last):\n  File a.py\n    f()",
+                "kafka.NoBrokersAvailable",
+                "closed",
+            ),
+            ("Traceback (most recent call last):\n  File a.py", "KeyError: 1", "1\n2\n3\n4\n5\n6\nclosed"),
+            ("ERROR Application run failed", "a.Fenced: epoch 1", "\tat A\n1\n2\n3\n4\n5\n6\nclosed"),
             ("KeyError: handled\n1\n2\n3\n4\n5", "giving up", ""),
         ] {
             assert_eq!(last_error(&format!("{before}\n{error}\n{after}\n")).as_deref(), Some(error));

@@ -73,6 +73,9 @@ pub struct Finding {
     /// The hashes of the affected records' values.
     #[cfg_attr(feature = "serialize", serde(skip))]
     pub(crate) values: Vec<Option<u64>>,
+    /// The affected offsets that follow those in `offsets`. The HTML report marks them too.
+    #[cfg_attr(feature = "serialize", serde(skip))]
+    pub(crate) further_offsets: Vec<i64>,
 }
 
 /// The last attempt to send records that were never written.
@@ -116,6 +119,7 @@ impl Finding {
             rank: Rank::default(),
             is_explained: false,
             values: Vec::new(),
+            further_offsets: Vec::new(),
         }
     }
 
@@ -140,6 +144,7 @@ impl Finding {
         let topic = self.topic.as_deref().unwrap_or_default();
         Self {
             offsets: records.iter().map(|record| record.offset).take(MAX_OFFSETS).collect(),
+            further_offsets: records.iter().map(|record| record.offset).skip(MAX_OFFSETS).collect(),
             record: records.first().map(|record| record.content.excerpt(schemas, topic)),
             values: records.iter().map(|record| record.content.value).collect(),
             ..self.with_count(records.len())

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use klamm_wire::Uuid;
 use klamm_world::{NodeState, NodeStatus, PartitionStatus, World};
 
 use crate::error::ApiError;
@@ -10,6 +11,9 @@ use crate::error::ApiError;
 #[derive(Debug, Clone)]
 pub(crate) struct LeaderLog {
     pub(crate) leader: i32,
+    pub(crate) leader_epoch: i32,
+    /// The topic's id. Only [`LeaderLog::serving`] sets it.
+    pub(crate) topic_id: Option<Uuid>,
     pub(crate) offsets: Range<i64>,
 }
 
@@ -18,7 +22,12 @@ impl LeaderLog {
     pub(crate) fn of(status: &PartitionStatus) -> Option<Self> {
         let leader = status.leader?;
         let log = status.logs.get(&leader)?;
-        Some(Self { leader: leader.0, offsets: log.log_start..log.high_watermark })
+        Some(Self {
+            leader: leader.0,
+            leader_epoch: status.leader_epoch,
+            topic_id: None,
+            offsets: log.log_start..log.high_watermark,
+        })
     }
 
     /// Returns the log of each of the given partitions, or the reason that its leader cannot serve
@@ -29,6 +38,7 @@ impl LeaderLog {
         partitions: impl IntoIterator<Item = i32>,
     ) -> Vec<(i32, Result<Self, ApiError>)> {
         let nodes = world.nodes();
+        let topic_id = world.last_known_metadata().and_then(|metadata| metadata.topics.id(topic));
         let is_paused = |node: &&NodeStatus| node.state == NodeState::Paused;
         let serving = |partition| {
             let status = world.partition(topic, partition);
@@ -42,7 +52,7 @@ impl LeaderLog {
                 (Some(leader), None) => {
                     format!("broker {leader}, the leader of {topic}-{partition}, is not available")
                 }
-                (Some(_), Some(log)) => return Ok(log),
+                (Some(_), Some(log)) => return Ok(Self { topic_id, ..log }),
             };
             Err(ApiError::conflict("LEADER_NOT_AVAILABLE", reason))
         };

@@ -8,7 +8,6 @@ use klamm_world::{GroupLookup, World, coordinator_partition};
 use super::progress::Progress;
 use super::{Consumers, Owner};
 use crate::cause::{Cause, Departure};
-use crate::library::KLAMM_CLIENT;
 use crate::logs::LogId;
 use crate::observer::Model;
 use klamm_history::FaultRef;
@@ -49,10 +48,6 @@ impl Rewind {
             by_application: commit.is_by_member() || commit.producer_id.is_some() || is_standalone,
             fault: commit.fault.or_else(|| attempt?.fault),
         }
-    }
-
-    pub(super) fn is_by_klamm(&self) -> bool {
-        &*self.client == KLAMM_CLIENT
     }
 
     pub(crate) fn cause(&self) -> Cause {

@@ -174,7 +174,7 @@ impl<'a> Subject<'a> {
                 RedeliveryCause::CommitLost(commit) | RedeliveryCause::TransactionNotCommitted(commit) => {
                     (false, None, commit.offset)
                 }
-                RedeliveryCause::Rewound(rewind) => (rewind.is_by_klamm(), rewind.fault, i64::MAX),
+                RedeliveryCause::Rewound(rewind) => (false, rewind.fault, i64::MAX),
                 RedeliveryCause::Injected(fault) => (true, Some(*fault), i64::MAX),
                 RedeliveryCause::Evicted(_, fault) => (true, *fault, i64::MAX),
                 RedeliveryCause::Uncommitted(fault) => (false, *fault, i64::MAX),

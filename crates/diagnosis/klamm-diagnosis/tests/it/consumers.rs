@@ -359,8 +359,8 @@ fn consumer_that_repeats_a_fetch_at_the_new_leader_stays_in_its_group() {
 }
 
 #[test]
-fn rewind_is_a_warning_only_if_klamm_did_it() {
-    for (admin, severity) in [("klamm", Warning), ("admin", Note)] {
+fn reset_by_the_console_or_an_admin_client_is_a_note() {
+    for admin in ["klamm", "admin"] {
         let (mut cluster, first) = fetched();
         cluster.commit(&first, 3);
         cluster.leave(&first);
@@ -368,7 +368,7 @@ fn rewind_is_a_warning_only_if_klamm_did_it() {
         cluster.commit(&Member { client, group: "billing", id: "".into(), generation: -1 }, 2);
         let second = cluster.join("billing-1", "billing");
         cluster.resume(&second, 0);
-        let [finding] = cluster.expect([(RecordsRedelivered, severity)]);
+        let [finding] = cluster.expect([(RecordsRedelivered, Note)]);
         assert_eq!(finding.offsets, [2]);
     }
 }

@@ -4,8 +4,8 @@
 //! everything else that happened since the previous entry.
 
 mod clients;
+mod events;
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,10 +16,9 @@ use klamm_sorted::SortedMap;
 use klamm_world::{ClientRequest, Output, World};
 
 use self::clients::ClientActivity;
+use self::events::PendingEvents;
 use crate::report::{PartitionSelection, State, TimelineEntry};
 
-/// Maximum number of trace events per entry. The latest are kept.
-const MAX_EVENTS: usize = 200;
 /// Events within this interval are merged into one entry.
 const MIN_INTERVAL: Duration = Duration::from_millis(20);
 /// Added to the minimum interval with each entry, so that long runs get coarser entries.
@@ -44,9 +43,7 @@ pub struct Timeline {
     /// The time of the last entry, and the number of entries so far.
     last_entry_at: Timestamp,
     entry_count: u32,
-    /// The latest events since the last entry, and the number of older ones that were dropped.
-    events: VecDeque<Arc<TraceEvent>>,
-    dropped_events: usize,
+    events: PendingEvents,
     headline: Option<Headline>,
     /// The time since which each replica has had records above its high watermark.
     stalled_since: SortedMap<(NodeId, TopicPartition), Timestamp>,
@@ -73,8 +70,7 @@ impl Timeline {
             is_up: false,
             last_entry_at: Timestamp::ZERO,
             entry_count: 0,
-            events: VecDeque::new(),
-            dropped_events: 0,
+            events: PendingEvents::default(),
             headline: None,
             stalled_since: SortedMap::new(),
             clients: ClientActivity::default(),
@@ -103,11 +99,8 @@ impl Timeline {
                 self.rank_event(&event);
                 self.clients.on_event(&event);
             }
-            if self.events.len() == MAX_EVENTS {
-                self.events.pop_front();
-                self.dropped_events += 1;
-            }
-            self.events.push_back(event);
+            let is_notable = !is_internal && importance(&event.kind).is_some();
+            self.events.push(event, is_notable);
         }
     }
 
@@ -205,9 +198,9 @@ impl Timeline {
         self.last_entry_at = world.now();
         self.entry_count += 1;
         let mut client_lines = self.clients.take();
-        if self.dropped_events > 0 {
-            client_lines.push(format!("{} earlier events omitted", self.dropped_events).into());
-            self.dropped_events = 0;
+        let (trace, dropped) = self.events.take();
+        if dropped > 0 {
+            client_lines.push(format!("{dropped} earlier events omitted").into());
         }
         let partitions = self.selection.partitions(world);
         let max_records = records_for(world, partitions.len());
@@ -226,7 +219,7 @@ impl Timeline {
             changes: Vec::new(),
             blocked: Vec::new(),
             failures: Vec::new(),
-            trace: self.events.drain(..).map(|event| TraceEvent::clone(&event)).collect(),
+            trace,
             state: State::of_partitions(world, partitions, max_records),
         }
     }

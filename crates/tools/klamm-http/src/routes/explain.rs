@@ -78,9 +78,8 @@ impl ExplainQuery {
         self.reject_partition_params()?;
         if let Some(group) = &self.group {
             let explanation = self.ask(hosted, &Question::Group(StrBytes::from(group.clone())));
-            explanation.ok_or_else(|| {
-                ApiError::not_found("GROUP_ID_NOT_FOUND", format!("group {group:?} does not exist"))
-            })
+            explanation
+                .ok_or_else(|| hosted.server().inspect(|world| super::groups::missing_group(world, group)))
         } else if let Some(id) = &self.transactional_id {
             let explanation = self.ask(hosted, &Question::Transaction(StrBytes::from(id.clone())));
             explanation.ok_or_else(|| {

@@ -15,6 +15,7 @@ use klamm_world::{GroupStatus, GroupView, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::groups::missing_group;
 use super::topics::selected_partitions;
 use super::waits;
 use crate::broker_client::{BrokerClient, check_error, unexpected_response};
@@ -104,7 +105,7 @@ fn lag(committed: i64, high_watermark: i64) -> i64 {
 
 fn group(world: &World, id: &str) -> Result<GroupStatus, ApiError> {
     let found = world.groups().remove(&StrBytes::from(id.to_owned()));
-    found.ok_or_else(|| ApiError::not_found("GROUP_ID_NOT_FOUND", format!("group {id:?} does not exist")))
+    found.ok_or_else(|| missing_group(world, id))
 }
 
 fn partition_lags(world: &World, id: &str, query: LagQuery) -> Result<Page<PartitionLag>, ApiError> {

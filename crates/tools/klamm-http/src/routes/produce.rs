@@ -5,10 +5,10 @@ use std::borrow::Cow;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use klamm_server::records::record::ProducerRecord;
-use klamm_server::{Position, block_on, records};
+use klamm_server::{Position, Server, block_on, records};
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::{ProduceRequest, ResponseKind, TopicName};
-use klamm_wire::{ApiKey, Request};
+use klamm_wire::{ApiKey, ErrorCode, Request};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +26,15 @@ const MAX_RECORDS_BODY: usize = 64 << 20;
 const PRODUCE: (ApiKey, i16) = (ApiKey::Produce, 8);
 /// The value of `acks` that waits for all in-sync replicas.
 const ACKS_ALL: i16 = -1;
+/// The errors after which the record can be in the log.
+const UNCERTAIN: [ErrorCode; 6] = [
+    ErrorCode::NetworkException,
+    ErrorCode::RequestTimedOut,
+    ErrorCode::NotEnoughReplicasAfterAppend,
+    ErrorCode::NotLeaderOrFollower,
+    ErrorCode::KafkaStorageError,
+    ErrorCode::UnknownServerError,
+];
 
 /// A record to produce.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -187,16 +196,31 @@ fn produce_once(
     let timeout_ms = (REQUEST_TIMEOUT / 2).as_millis() as i32;
     let produce =
         ProduceRequest::default().with_acks(ACKS_ALL).with_timeout_ms(timeout_ms).with_topic_data(vec![data]);
-    let response = BrokerClient::new(&server).call(log.leader, PRODUCE, Request::Produce(produce))?;
+    let offset =
+        send(&server, log.leader, produce, &format!("{topic}-{partition}")).map_err(mark_uncertain)?;
+    Ok(ProducedRecord { partition, offset })
+}
+
+/// Sends a request for one partition, and returns the offset of its record.
+fn send(server: &Server, leader: i32, produce: ProduceRequest, partition: &str) -> Result<i64, ApiError> {
+    let response = BrokerClient::new(server).call(leader, PRODUCE, Request::Produce(produce))?;
     let ResponseKind::Produce(response) = response else { return Err(unexpected_response()) };
     let result = response.responses.into_iter().flat_map(|topic| topic.partition_responses).next();
     let result = result.ok_or_else(unexpected_response)?;
-    check_error(
-        result.error_code,
-        &format!("produce to {topic}-{partition}"),
-        result.error_message.as_deref(),
-    )?;
-    Ok(ProducedRecord { partition, offset: result.base_offset })
+    check_error(result.error_code, &format!("produce to {partition}"), result.error_message.as_deref())?;
+    Ok(result.base_offset)
+}
+
+/// Rewords an error that can follow the append, so that the user does not write a duplicate.
+fn mark_uncertain(error: ApiError) -> ApiError {
+    if !UNCERTAIN.iter().any(|code| code.name() == error.error) {
+        return error;
+    }
+    let message = format!(
+        "The record may have been written, although it was not acknowledged ({}). Look for it before you produce it again.",
+        error.error
+    );
+    ApiError { message, ..error }
 }
 
 pub(super) fn routes() -> Vec<Route> {

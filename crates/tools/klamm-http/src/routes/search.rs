@@ -25,7 +25,7 @@ struct SearchRequest {
     /// quotes.
     key: Option<String>,
     /// Text that the key, the value or a header contains, in its bytes or its decoded JSON
-    /// form. It is case-sensitive.
+    /// form. It is case-sensitive. In JSON, whitespace around punctuation is ignored.
     contains: Option<String>,
     /// The partition. Defaults to all.
     partition: Option<i32>,
@@ -67,7 +67,7 @@ fn search(
     let (topic, partitions) = (request.path_param(0), selected_partitions(hosted, request, body.partition)?);
     let parse = |field, text: &Option<String>| text.as_deref().map(|it| Cursor::parse(field, it)).transpose();
     let timestamps = body.from_timestamp.unwrap_or(i64::MIN)..=body.to_timestamp.unwrap_or(i64::MAX);
-    let decoder = RecordDecoder::new(&server, topic);
+    let (decoder, instance) = (RecordDecoder::new(&server, topic), hosted.instance());
     let search = Search {
         filter: Filter::new(body.key.as_deref(), body.contains.as_deref(), timestamps, decoder.as_ref()),
         order: body.order.unwrap_or_default(),
@@ -76,6 +76,7 @@ fn search(
         offsets: body.from_offset.unwrap_or(0)..body.to_offset.unwrap_or(i64::MAX).saturating_add(1),
         cursor: parse("cursor", &body.cursor)?,
         since: parse("since", &body.since)?.unwrap_or_default(),
+        instance: &instance.id,
     };
     let partitions = Vec::from_iter(partitions);
     let timeout = wait::timeout(body.timeout.as_deref())?;

@@ -22,7 +22,7 @@ pub(super) struct TimelineEntry {
     block: Vec<String>,
     /// The checks that failed.
     failures: Vec<FailedCheck>,
-    /// The trace events since the previous entry, limited to the latest 200.
+    /// The trace events since the previous entry, limited to 200.
     trace: Vec<Event>,
     /// The requests and responses sent since the previous entry. Only present if requested.
     messages: Option<Vec<Message>>,

@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use klamm_wire::{BatchHeader, Record, Records};
 use memchr::memmem::Finder;
 
+use super::text::TextFinder;
 use crate::schemas::RecordDecoder;
 
 /// A filter for records. A record matches if it meets all conditions.
@@ -13,7 +14,7 @@ pub(crate) struct Filter<'a> {
     /// The exact key.
     key: Option<Finder<'a>>,
     /// Text in the key, the value or a header.
-    text: Option<Finder<'a>>,
+    text: Option<TextFinder<'a>>,
     timestamps: RangeInclusive<i64>,
     pub(super) decoder: Option<&'a RecordDecoder>,
 }
@@ -26,7 +27,7 @@ impl<'a> Filter<'a> {
         decoder: Option<&'a RecordDecoder>,
     ) -> Self {
         let text = text.filter(|text| !text.is_empty());
-        Self { key: key.map(Finder::new), text: text.map(Finder::new), timestamps, decoder }
+        Self { key: key.map(Finder::new), text: text.map(TextFinder::new), timestamps, decoder }
     }
 
     /// Returns `false` if a batch's header shows that none of its records matches, so that it need
@@ -38,8 +39,8 @@ impl<'a> Filter<'a> {
     /// Returns `false` if none of a batch's records matches. Searching all of their bytes in one
     /// pass is faster than parsing them, but would miss decoded text.
     pub(super) fn may_match_records(&self, records: &Records) -> bool {
-        self.decoder.is_some()
-            || self.key.iter().chain(&self.text).all(|finder| finder.find(records.bytes()).is_some())
+        let mut required = self.key.iter().chain(self.text.as_ref().map(|text| &text.required));
+        self.decoder.is_some() || required.all(|finder| finder.find(records.bytes()).is_some())
     }
 
     pub(super) fn matches(&self, record: &Record<'_>, timestamp: i64) -> bool {
@@ -59,15 +60,15 @@ impl<'a> Filter<'a> {
         })
     }
 
-    fn has_decoded_text(&self, record: &Record<'_>, text: &Finder<'_>) -> bool {
+    fn has_decoded_text(&self, record: &Record<'_>, text: &TextFinder<'_>) -> bool {
         let Some(decoder) = self.decoder else { return false };
         let decoded = decoder.key(record).into_iter().chain(decoder.value(record));
-        decoded.filter_map(|payload| payload.json).any(|json| text.find(json.as_bytes()).is_some())
+        decoded.filter_map(|payload| payload.json).any(|json| text.is_in(json.as_bytes()))
     }
 }
 
-fn contains(record: &Record<'_>, text: &Finder<'_>) -> bool {
-    let has_text = |bytes: Option<&[u8]>| bytes.is_some_and(|bytes| text.find(bytes).is_some());
+fn contains(record: &Record<'_>, text: &TextFinder<'_>) -> bool {
+    let has_text = |bytes: Option<&[u8]>| bytes.is_some_and(|bytes| text.is_in(bytes));
     has_text(record.key)
         || has_text(record.value)
         || record.headers.iter().any(|header| has_text(Some(header.key)) || has_text(header.value))

@@ -10,8 +10,10 @@ mod filter;
 mod found;
 mod reader;
 mod scan;
+mod text;
 
 use std::collections::BinaryHeap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use klamm_sorted::SortedMap;
 use schemars::JsonSchema;
@@ -51,6 +53,8 @@ pub(crate) struct Search<'a> {
     pub(crate) cursor: Option<Cursor>,
     /// The end of the topic at an earlier search.
     pub(crate) since: Cursor,
+    /// The id of the cluster's instance.
+    pub(crate) instance: &'a str,
 }
 
 /// One page of matching records.
@@ -62,6 +66,9 @@ pub(crate) struct SearchResult {
     /// The end of the topic. Pass it as `since` to search only the records that were added later,
     /// or as the `cursor` of a newest-first search to exclude them.
     end: String,
+    /// A value that changes when records may have been deleted or replaced, such as by a new topic
+    /// or a new leader. The `end` of a search with another value is outdated.
+    generation: String,
     /// The number of records that were examined.
     scanned: u64,
     /// The partitions that could not be read completely. Their records may be missing.
@@ -83,9 +90,12 @@ impl Search<'_> {
         logs: Vec<(i32, Result<LeaderLog, ApiError>)>,
     ) -> SearchResult {
         let (mut scans, mut errors, mut end) = (Vec::new(), SortedMap::new(), self.since.clone());
+        let mut generation = DefaultHasher::new();
         for (partition, log) in logs {
             match log {
                 Ok(log) => {
+                    (self.instance, partition, log.topic_id, log.leader_epoch, log.offsets.start)
+                        .hash(&mut generation);
                     end.set(partition, log.offsets.end);
                     scans.push(PartitionScan::new(self, partition, log));
                 }
@@ -112,6 +122,7 @@ impl Search<'_> {
             records: page.iter().filter_map(|position| records.remove(position)).collect(),
             next: has_more.then(|| next.to_string()),
             end: end.to_string(),
+            generation: format!("{:016x}", generation.finish()),
             scanned: scans.iter().map(|scan| scan.scanned).sum(),
             unavailable: unavailable
                 .map(|(partition, error)| UnavailablePartition { partition, message: error.message })

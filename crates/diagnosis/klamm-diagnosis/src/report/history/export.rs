@@ -13,8 +13,6 @@ use super::{RunHistory, millis};
 
 /// The size in bytes at which a chunk is complete.
 const CHUNK_BYTES: usize = 1 << 20;
-/// The maximum number of a transaction's offsets that a finding lists.
-const MAX_OFFSETS: usize = 100;
 
 /// The place of a value: the number of its chunk, and its index in the chunk.
 pub(super) type Location = (usize, usize);
@@ -111,6 +109,7 @@ impl RunHistory {
             |(time, event): &(Timestamp, u64)| time.as_millis() < finding.at_ms || *event < finding.event;
         let mut moment = u32::try_from(self.moments.partition_point(is_earlier)).unwrap_or(u32::MAX);
         let mut value = json!(finding);
+        value["offsets"] = json!([&finding.offsets[..], &finding.further_offsets].concat());
         value["is_weak"] = json!(finding.is_weak());
         if let Some(id) = &finding.transactional_id
             && finding.breaks.is_none()
@@ -123,8 +122,7 @@ impl RunHistory {
             let blocked =
                 candidates.filter_map(|partition| Some((&partition.name, partition.blocked_by(id, moment)?)));
             let first = blocked.min_by_key(|(name, (last, _))| (is_internal_topic(&name.topic), *last));
-            if let Some((name, (last, mut offsets))) = first {
-                offsets.truncate(MAX_OFFSETS);
+            if let Some((name, (last, offsets))) = first {
                 moment = last;
                 value["topic"] = json!(&*name.topic);
                 value["partition"] = json!(name.partition);

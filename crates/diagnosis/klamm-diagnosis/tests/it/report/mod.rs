@@ -9,7 +9,7 @@ mod request_list;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_common::{EventId, NodeId};
+use klamm_common::{EventId, NodeId, TopicPartition};
 use klamm_diagnosis::report::history::{DecodedPayloads, RunHistory};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::{
@@ -18,6 +18,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, BatchBuilder};
 use klamm_world::Command;
+use klamm_world::Fault;
 use serde_json::{Value, json};
 
 use self::recorder::{Recorder, lost_record};
@@ -70,6 +71,15 @@ impl Exported {
         };
         [1, 2, 3].map(log).join(" | ")
     }
+}
+
+#[test]
+fn every_record_of_a_finding_is_marked() {
+    let mut recorder = Recorder::start();
+    recorder.inject(Fault::lose_unreplicated_records(TopicPartition::new(recorder::TOPIC, 0)));
+    recorder.produce_with_acks(1, 1, &[&b"a"[..]; 150]);
+    recorder.advance_secs(20);
+    assert_eq!(export(&recorder).overview["findings"][0]["offsets"], json!(Vec::from_iter(0..150)));
 }
 
 #[test]

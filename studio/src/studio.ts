@@ -18,6 +18,9 @@ import { END, opening } from "./model/opening";
 import type { Diagnostic, Run, TimelineEntry } from "./model/report";
 import { parseRoute } from "./model/route";
 import { NEW_CLUSTER } from "./model/text";
+import { PLAY_ID } from "./play/cluster_settings";
+import { EXPERIMENT_ID } from "./play/experiments";
+import { lastCluster, rememberCluster } from "./play/last_cluster";
 
 /** A studio that was just opened, and the view in which it is shown. */
 interface Opened {
@@ -79,6 +82,9 @@ export function useStore(): Store {
   /** The last state of the initial content. */
   const home = useRef<Studio | null>(null);
 
+  /** The link to the current state, once it is known. */
+  const currentLink = useRef<string | null>(null);
+
   const fail = useCallback((error: unknown) => {
     setError({
       message: (error as Error).message,
@@ -125,10 +131,10 @@ export function useStore(): Store {
       const reports = await texts.run(text);
       const { run, at, view } = selection ?? opening(reports);
       const first = createStudio({ source: texts, file }, { text, reports }, run, at);
-      if (!others.length) return { studio: first, view };
       const branches = [...first.branches];
       for (const other of others) branches.push({ ...other, reports: await texts.run(other.text) });
-      return { studio: clampSelection({ ...first, branches, branch: Math.min(branch, others.length), at }), view };
+      const studio = clampSelection({ ...first, branches, branch: Math.min(branch, others.length), at });
+      return { studio: selection?.atMs === undefined ? studio : await atMoment(studio, selection.atMs), view };
     },
     [texts],
   );
@@ -144,7 +150,7 @@ export function useStore(): Store {
       if (first?.engine === "text") await work(() => load(first.text, null, linked));
       if (first?.engine === "reports") {
         const { reports, exported } = first;
-        const saved = exported && { run: 0, at: exported.at, view: exported.view ?? STEPS_VIEW };
+        const saved = exported && { run: 0, at: exported.at, view: { ...STEPS_VIEW, ...exported.view } };
         const { run, at, view } = linked ?? saved ?? opening(reports);
         home.current = select(openFinishedRuns(reports, exported), { run, at });
         change(() => home.current, view);
@@ -162,16 +168,16 @@ export function useStore(): Store {
 
   const openLink = useCallback(
     async (change?: HashChangeEvent) => {
-      const link = hash(change);
-      const route = parseRoute(link);
+      const route = parseRoute(hash(change));
       if (route && route.page !== "cluster") return;
+      const link = (route?.isFreePlay && lastCluster()) || hash(change);
+      if (route?.isFreePlay && link === currentLink.current) return history.replaceState(null, "", link);
       try {
         const linkState = await read(link);
         const selection = readSelection(link);
         const { file = null } = linkState ?? {};
         const text = linkState?.text ?? all.find((lesson) => lesson.file === file)?.text;
-        if (route?.isFreePlay) await openText(NEW_CLUSTER, END);
-        else if (linkState) {
+        if (linkState) {
           const isOpen = await work(async () => {
             if (text === undefined) throw new Error(`Lesson ${file} not found.`);
             return load(text, file, selection, linkState);
@@ -179,7 +185,8 @@ export function useStore(): Store {
           // Browsers fire no event for a link to the current URL. Appending `&` keeps the meaning
           // and makes the link clickable again.
           if (file && !isOpen && location.hash === link) history.replaceState(null, "", `${link}&`);
-        } else if (first) await openStart(selection);
+        } else if (route?.isFreePlay) await openText(NEW_CLUSTER, END);
+        else if (first) await openStart(selection);
       } catch (error) {
         fail(new Error(`Invalid link. ${(error as Error).message}`));
       }
@@ -202,17 +209,24 @@ export function useStore(): Store {
   const shown = studio?.moment?.run ?? (studio && branch?.reports.runs[studio.run]) ?? null;
 
   useEffect(() => {
+    currentLink.current = null;
     // A file with finished runs has its content, so its links have only the selection.
     const isFinished = first?.engine === "reports" && studio?.source === home.current?.source;
     if (!studio || !(studio.source.isText || isFinished)) return;
     const { file, branches, branch, run, at } = studio;
     const others = branches.flatMap(({ text, from }) => (from ? [{ text, from }] : []));
     let isStale = false;
-    write({ file: file ?? undefined, text: branches[0]?.text, others, branch, run, at }, view).then((fragment) => {
-      // The user may have left for the course or the gallery.
-      const { page = "cluster" } = parseRoute(location.hash) ?? {};
-      if (!isStale && page === "cluster") history.replaceState(null, "", fragment);
-    });
+    const atMs = studio.moment?.run.steps[at]?.at_ms;
+    write({ file: file ?? undefined, text: branches[0]?.text, others, branch, run, at, atMs }, view).then(
+      (fragment) => {
+        if (isStale) return;
+        currentLink.current = fragment;
+        if (shown && [PLAY_ID, EXPERIMENT_ID].includes(shown.id)) rememberCluster(fragment);
+        // The user may have left for the course or the gallery.
+        const { page = "cluster" } = parseRoute(location.hash) ?? {};
+        if (page === "cluster") history.replaceState(null, "", fragment);
+      },
+    );
     return () => {
       isStale = true;
     };

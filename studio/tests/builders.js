@@ -61,6 +61,10 @@ export const cut = (from, to, one_way = false) => ({ kind: "cut", text: "cut", l
 
 export const note = (text, fields = {}) => step(text, { kind: "note", ...fields });
 
+/** Builds a note that asks "Who leads?". */
+export const question = (before = "", after = "") =>
+  note("Predict: Who leads?", { question: { before, text: "Who leads?", choices: [], after } });
+
 export const expectation = (block, fields = {}) => step("expect", { kind: "expectation", block, ...fields });
 
 /** Builds a run from entries or the text of steps. By default, entry N is on line N. */

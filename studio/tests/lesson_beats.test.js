@@ -1,16 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { beatAt, lessonPlan } from "../src/model/lesson_beats.ts";
+import { beatAt, lessonBeats } from "../src/model/lesson_beats.ts";
 import { END, opening } from "../src/model/opening.ts";
-import { expectation, log, note, partition, run, state, step } from "./builders.js";
+import { expectation, log, note, partition, question, run, state, step } from "./builders.js";
 
 const cluster = state([partition([log(), log(), log()])]);
 const intro = note("A failover. It loses nothing.", { state: cluster });
 const leader = (id) => expectation([`partition leader=${id}`], { state: cluster });
-const QUESTION = "Predict: Who leads?\n- [ ] 1\nNo.\n- [x] 2\nYes.";
 
 function outline(entries, predicts = false) {
-  const { beats } = lessonPlan(run(entries), predicts);
+  const beats = lessonBeats(run(entries), predicts);
   return beats.map(({ first, last, caption, question }) => [first, last, caption, question?.text]);
 }
 
@@ -20,7 +19,7 @@ test("a note is the caption of the steps after it, and the first one includes th
     [0, 2, "One.", undefined],
     [3, 5, "Two.", undefined],
   ]);
-  const { beats } = lessonPlan(run(entries), false);
+  const beats = lessonBeats(run(entries), false);
   assert.deepEqual(
     [0, 2, 3, 5].map((entry) => beatAt(beats, entry)),
     [0, 0, 1, 1],
@@ -28,27 +27,30 @@ test("a note is the caption of the steps after it, and the first one includes th
 });
 
 test("an author's question comes between the two texts of its note", () => {
-  assert.deepEqual(outline([intro, note(`Before.\n${QUESTION}\n\nAfter.`), "crash 1"]).slice(1), [
+  assert.deepEqual(outline([intro, question("Before.", "After."), "crash 1"]).slice(1), [
     [1, 1, "Before.", undefined],
     [2, 2, "After.", "Who leads?"],
   ]);
 });
 
 test("a note that is only a question is asked before the next note", () => {
-  assert.deepEqual(outline([intro, note(QUESTION), note("After."), "crash 1"]), [
+  assert.deepEqual(outline([intro, question(), note("After."), "crash 1"]), [
     [0, 1, intro.text, undefined],
     [2, 3, "After.", "Who leads?"],
   ]);
 });
 
 test("a question in the first note is asked", () => {
-  assert.equal(outline([note(QUESTION), "crash 1"])[1][3], "Who leads?");
+  assert.equal(outline([question(), "crash 1"])[1][3], "Who leads?");
 });
 
-test("an invalid question and a question at the end are reported with their lines", () => {
-  const entries = [note("Predict: Who?", { line: 3 }), "crash 1", note(QUESTION, { line: 7 })];
-  const { errors } = lessonPlan(run(entries), false);
-  assert.match(errors.join("\n"), /^The note on line 3: It needs.*\nThe note on line 7: Nothing follows/);
+test("a first beat with most of the actions is shown one action at a time", () => {
+  const ranges = (entries) =>
+    outline(entries)
+      .map(([first, last]) => `${first}-${last}`)
+      .join(" ");
+  assert.equal(ranges([note("All."), "producer p", "crash 1", "settle", "crash 2"]), "0-1 2-3 4-4");
+  assert.equal(ranges(["producer p", "crash 1", "crash 2", note("Late."), "crash 3"]), "0-0 1-1 2-2 3-4");
 });
 
 test("Predict adds questions, and hides a note's outcome until its last question is answered", () => {
@@ -64,9 +66,9 @@ test("Predict adds questions, and hides a note's outcome until its last question
 });
 
 test("steps without a note are described, with names and unknown steps as code", () => {
-  assert.equal(
-    outline(["send p late", "roll t-0", "settle"])[0][2],
-    "`p` sends `late`. `roll t-0`. The cluster settles.",
+  assert.deepEqual(
+    outline(["send p late", "roll t-0", "settle"]).map(([, , caption]) => caption),
+    ["`p` sends `late`.", "`roll t-0`. The cluster settles."],
   );
 });
 

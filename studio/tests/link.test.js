@@ -98,10 +98,11 @@ test("the fragment of a navigation takes precedence over the current location", 
   assert.equal(hash(), "#current");
 });
 
-test("a link keeps the view, the message and Predict", async () => {
-  const view = { isLesson: true, predicts: true, message: { position: 0, from: 2, partition: "t-1" } };
-  const fragment = await write({ others: [], branch: 0, run: 1, at: 4 }, view);
-  assert.deepEqual(readSelection(fragment), { run: 1, at: 4, view });
+test("a link keeps the view, the moment, the message and Predict", async () => {
+  const stage = { partition: "t-1", showsLeaders: true, showsSegments: true };
+  const view = { isLesson: true, predicts: true, ...stage, message: { position: 0, from: 2 } };
+  const fragment = await write({ others: [], branch: 0, run: 1, at: 4, atMs: 3000 }, view);
+  assert.deepEqual(readSelection(fragment), { run: 1, at: 4, atMs: 3000, view });
 });
 
 test("a released link to a step opens that step, and a link without one leaves the choice to the scenario", () => {

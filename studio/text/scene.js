@@ -24,14 +24,20 @@ export function parseScene([heading, ...blocks], html) {
   if (pending.length || !beats.length || beats[0].question || beats[0].messages || beats[1]?.messages) {
     throw new Error(`the scene "${heading.text}" must start with two captions with steps, and end with a code block`);
   }
+  const { shows, subject } = parseShows(heading, blocks);
+  const [part] = blocks.flatMap(({ raw }) => raw.match(PART)?.[1] ?? []);
+  return { title: heading.text, shows, subject, part: part && Number(part) - 1, beats };
+}
+
+/** Returns what the comments of a scene or a task add to the stage. */
+export function parseShows(heading, blocks) {
   const shows = blocks.flatMap(({ raw }) => raw.match(SHOWS)?.[1].split(", ") ?? []);
   const known = ["segments", "index", ...SUBJECTS];
   const unknown = shows.find((part) => !known.includes(part));
-  if (unknown) throw new Error(`the scene "${heading.text}" shows "${unknown}"; use one of ${known.join(", ")}`);
+  if (unknown) throw new Error(`"${heading.text}" shows "${unknown}"; use one of ${known.join(", ")}`);
   const [subject, second] = shows.filter((part) => SUBJECTS.includes(part));
-  if (second) throw new Error(`the scene "${heading.text}" shows "${subject}" and "${second}"; keep one of them`);
-  const [part] = blocks.flatMap(({ raw }) => raw.match(PART)?.[1] ?? []);
-  return { title: heading.text, shows, subject, part: part && Number(part) - 1, beats };
+  if (second) throw new Error(`"${heading.text}" shows "${subject}" and "${second}"; keep one of them`);
+  return { shows, subject };
 }
 
 function beat(blocks, steps, html) {

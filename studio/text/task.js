@@ -1,6 +1,7 @@
 /** Parses a task: its starting scenario, its goal, the actions that the learner can take, hints and a solution. */
 
 import { plain } from "./markdown.js";
+import { parseShows } from "./scene.js";
 
 /** Matches the line where the learner's steps go. */
 const HERE = /^\/\/ Your steps .*$/m;
@@ -23,6 +24,7 @@ export function parseTask(blocks, html) {
   return {
     text: html(blocks.filter(({ type }) => type === "paragraph")),
     setup: `${setup}\n`,
+    subject: parseShows(blocks[0], blocks).subject,
     goal,
     hints: hints.rows.map((row) => parseHint(row, actions)),
     actions,

@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { chromium } from "playwright-core";
+// Later releases send a command that Debian's Firefox does not have.
+import { firefox } from "playwright-for-firefox";
 import { watch } from "./quality.js";
 
 // The test build of the engine is slow, and the machine may be busy.
@@ -10,18 +12,25 @@ const TIMEOUT_MS = 90_000;
 // The URLs of a page that klamm serves.
 export const SERVED = /^http:\/\/127\.0\.0\.1:/;
 
+function launch(executablePath) {
+  // This channel drives an unpatched Firefox through WebDriver BiDi.
+  if (executablePath.includes("firefox")) return firefox.launch({ executablePath, channel: "moz-firefox" });
+  // Chromium's sandbox needs privileges that containers rarely grant, and the page is trusted.
+  return chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
+}
+
 // Runs `use` with a browser. The last line of output starts with OK, or reports the failure. A
 // request to any URL that does not match `allowed_urls` fails the test.
 export async function browse(executablePath, allowed_urls, use) {
   const errors = [];
-  // Chromium's sandbox needs privileges that containers rarely grant, and the page is trusted.
-  const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
+  const browser = await launch(executablePath);
   const open = async (address, options) => {
     const page = await browser.newPage(options);
     page.setDefaultTimeout(TIMEOUT_MS);
     // Allows `assertQuality` on this page.
     watch(page, address.startsWith("http") ? address : undefined);
-    page.on("pageerror", error => errors.push(`error: ${error}`));
+    // Firefox looks for an icon, which the content security policy blocks.
+    page.on("pageerror", error => `${error}`.includes("/favicon.ico") || errors.push(`error: ${error}`));
     page.on("console", message => message.type() === "error" && errors.push(`console: ${message.text()}`));
     page.on("request", request => allowed_urls.test(request.url()) || errors.push(`unexpected request to ${request.url()}`));
     await page.goto(address);

@@ -14,6 +14,13 @@ fn binary_serves_the_course_and_free_play() {
 }
 
 #[test]
+fn lessons_and_free_play_keep_the_choices_of_their_user() {
+    if !toolchain::skip("course", &browser::PROGRAMS) {
+        assert_eq!(browser::run_in("chromium", "lessons", &[&serve::binary().unwrap()]).unwrap(), "OK");
+    }
+}
+
+#[test]
 fn every_chapter_can_be_completed() {
     if !toolchain::skip("course", &browser::PROGRAMS) {
         assert_eq!(browser::test_course(&serve::binary().unwrap()).unwrap(), "OK");

@@ -17,6 +17,26 @@ fn plain_build_has_the_console_and_reports() {
 }
 
 #[test]
+fn console_is_right_while_the_cluster_fails() {
+    if !toolchain::skip("studio", &browser::PROGRAMS) {
+        assert_eq!(
+            browser::run_in("chromium", "console_failures", &[&serve::binary().unwrap()]).unwrap(),
+            "OK"
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow: follows a long path through the web UI"]
+fn console_and_a_chapter_work_in_firefox() {
+    if !toolchain::skip("studio in Firefox", &browser::FIREFOX_PROGRAMS) {
+        for script in ["console_failures", "chapter"] {
+            assert_eq!(browser::run_in("firefox-esr", script, &[&serve::binary().unwrap()]).unwrap(), "OK");
+        }
+    }
+}
+
+#[test]
 fn studio_follows_live_cluster() {
     if !toolchain::skip("studio", &browser::PROGRAMS) {
         assert_eq!(browser::test_live_view(&serve::binary().unwrap()).unwrap(), "OK");

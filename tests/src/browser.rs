@@ -1,4 +1,4 @@
-//! Browser tests of the web UI and HTML reports, using Playwright and Chromium.
+//! Browser tests of the web UI and HTML reports, using Playwright with Chromium or Firefox.
 
 use std::path::Path;
 use std::process::Command;
@@ -10,6 +10,9 @@ use crate::{clients, process, toolchain, workspace};
 
 /// The programs that have to be on `PATH`.
 pub const PROGRAMS: [&str; 3] = ["chromium", "node", "npm"];
+
+/// The same for the tests in Firefox.
+pub const FIREFOX_PROGRAMS: [&str; 3] = ["firefox-esr", "node", "npm"];
 
 /// The timeout for a whole script. Each of its waits has a shorter timeout, so this one only stops
 /// a browser that hangs. The longest script keeps two cores busy for over a minute, and takes five
@@ -175,14 +178,22 @@ pub fn test_site(site: &Path) -> Result<String> {
     run("site", &[site])
 }
 
-/// Runs a script of `tests/browser`.
 fn run(script: &str, arguments: &[&Path]) -> Result<String> {
-    let chromium = toolchain::find("chromium").context("`chromium` is not installed")?;
+    run_in("chromium", script, arguments)
+}
+
+/// Runs a script of `tests/browser` in a browser. Returns the script's `OK` line.
+///
+/// # Errors
+///
+/// Fails if a program is missing or a check fails.
+pub fn run_in(browser: &str, script: &str, arguments: &[&Path]) -> Result<String> {
+    let browser = toolchain::find(browser).with_context(|| format!("`{browser}` is not installed"))?;
     let home = workspace::cache().join("browser");
     workspace::once_per_run("browser", || clients::npm(&workspace::root().join("tests/browser"), &home))?;
     let started = Instant::now();
     let mut node = Command::new("node");
-    node.arg(home.join(script).with_extension("js")).arg(chromium).args(arguments);
+    node.arg(home.join(script).with_extension("js")).arg(browser).args(arguments);
     node.env("WORKSPACE_ROOT", workspace::root());
     let name = format!("{script}-{}", clients::unique());
     let finished =

@@ -19,6 +19,7 @@ const PROGRAMS: &[(&str, &[&str])] = &[
     ("npm", &[]),
     ("go", &[]),
     ("chromium", &["chromium"]),
+    ("firefox-esr", &["firefox-esr"]),
     ("prometheus", &["prometheus"]),
     ("promtool", &["prometheus"]),
     ("ps", &["procps"]),

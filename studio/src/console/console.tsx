@@ -57,6 +57,7 @@ export function Console({ keywords }: { keywords: Keyword[] }) {
   if (tab === "messages") lastSearch.current = params;
 
   const lacksTopics = Boolean(overview && lacksMetadata(overview));
+  const hasRunningBroker = Boolean(overview?.cluster.nodes.some(({ state }) => state !== "down"));
   const lacksGroups = Boolean(overview && hasOfflineCoordinator(overview));
   const counts: Partial<Record<string, number>> = {
     topics: lacksTopics ? undefined : overview?.topics,
@@ -89,7 +90,9 @@ export function Console({ keywords }: { keywords: Keyword[] }) {
         )}
         <TabPanel label="Console" selected={tab} class="stack">
           {tab === "overview" && overview && <OverviewTab overview={overview} throughput={throughput} />}
-          {(tab === "topics" || tab === "messages") && lacksTopics && <NoMetadata />}
+          {(tab === "topics" || tab === "messages") && lacksTopics && (
+            <NoMetadata hasRunningBroker={hasRunningBroker} />
+          )}
           {tab === "topics" &&
             !lacksTopics &&
             (params.topic ? <TopicDetails key={params.topic} name={params.topic} /> : <TopicsTab />)}

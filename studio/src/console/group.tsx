@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import type { Group } from "../engine/step_details";
 import { Card, EmptyState, Table } from "../ui";
 import { Why } from "../view/why";
-import { groupPath, type Lag, type Page, query } from "./api";
+import { groupPath, type Lag, NOT_RESPONDING, type Page, query } from "./api";
 import { count, lagRange } from "./format";
 import { GroupState, LagNote } from "./groups";
 import { explain } from "./live_cluster";
@@ -28,7 +28,9 @@ const MAX_LISTED = 24;
 export function GroupDetails({ id }: { id: string }) {
   const [skip, setSkip] = useState(0);
   const [isResetting, setResetting] = useState(false);
-  const { data: group, error } = usePoll<Group>(groupPath(id));
+  const { data, error } = usePoll<Group>(groupPath(id));
+  // The last response no longer applies if the group or its coordinator is gone.
+  const group = error && error !== NOT_RESPONDING ? undefined : data;
   const lags = usePoll<Page<PartitionLag>>(
     `${groupPath(id)}/lag${query({ all_partitions: true, skip, limit: PAGE_SIZE })}`,
   );

@@ -5,6 +5,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Callout, Dialog, EmptyState, Icon } from "../ui";
 import { NOT_RESPONDING } from "./api";
 import { count } from "./format";
+import { link } from "./route";
 
 export const PAGE_SIZE = 50;
 
@@ -18,10 +19,17 @@ export function LoadError({ error }: { error: string | null }) {
   );
 }
 
-export function NoMetadata() {
+export function NoMetadata({ hasRunningBroker }: { hasRunningBroker: boolean }) {
+  if (!hasRunningBroker) {
+    return (
+      <EmptyState title="All nodes are down">
+        Start them on the <a href={link("brokers")}>Brokers</a> tab.
+      </EmptyState>
+    );
+  }
   return (
     <EmptyState title="Topics are unknown">
-      The console reads them from a controller, and none is running. The brokers still serve their partitions.
+      The console reads them from a controller, and none is running. The running brokers still serve their partitions.
     </EmptyState>
   );
 }

@@ -31,7 +31,7 @@ export function Replication({ live, run, at, overview }: Props) {
       {state && hasPartitions ? (
         <Partitions state={state} before={before} why={isLatest ? explain : cannotExplain} />
       ) : state?.controllers.every(({ up }) => !up) ? (
-        <NoMetadata />
+        <NoMetadata hasRunningBroker={state.brokers.some(({ up }) => up)} />
       ) : (
         <EmptyState title="No partitions">Create a topic to see the log of each replica.</EmptyState>
       )}

@@ -17,6 +17,8 @@ interface SearchResult {
   records: FoundRecord[];
   next: string | null;
   end: string;
+  /** Changes when the records of an earlier search may be gone. */
+  generation: string;
   scanned: number;
   unavailable: { partition: number; message: string }[];
 }
@@ -83,11 +85,9 @@ export function useSearch(topic: string, params: Params, isLive: boolean): Searc
     const tail = async (page: ResultPage): Promise<ResultPage> => {
       const added = await search({ since: page.end }, signal);
       const hasMoved = added.end !== page.end;
-      // A transaction may have ended, or a partition may be back.
-      const mayBeOutdated =
-        (hasMoved && page.records.some(({ transaction }) => transaction === "open")) ||
-        added.unavailable.length < page.unavailable.length;
-      if (mayBeOutdated) return load();
+      const mayHaveEndedTransaction = hasMoved && page.records.some(({ transaction }) => transaction === "open");
+      const isReadableAgain = added.unavailable.length < page.unavailable.length;
+      if (added.generation !== page.generation || mayHaveEndedTransaction || isReadableAgain) return load();
       return hasMoved || added.unavailable.length > page.unavailable.length ? prepend(added, page) : page;
     };
     (async () => {

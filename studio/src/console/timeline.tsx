@@ -37,7 +37,7 @@ export function TimelineTab({ live, overview }: { live: LiveCluster; overview: O
   return (
     <div class="console-timeline">
       <Card flush>
-        <Steps run={run} at={at} onGo={go} />
+        <Steps run={run} at={at} onGo={(to) => setSelected(run.steps[to] ?? null)} />
       </Card>
       <div class="stack">
         <Card title={`Event ${at + 1} of ${last + 1}, at ${time(entry.at_ms)}`} actions={follow}>

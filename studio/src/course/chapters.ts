@@ -62,6 +62,7 @@ export interface Task {
   text: string;
   /** The scenario that the learner continues. */
   setup: string;
+  subject?: Subject;
   /** The expectations that complete the task. */
   goal: string;
   /** The first hint whose conditions are satisfied is shown. */

@@ -1,6 +1,7 @@
 /** The buttons of a node on the stage of free play. */
 
 import type { Broker, Controller } from "../model/report";
+import { onSingleClick } from "../view/single_click";
 
 interface Props {
   kind: "broker" | "controller";
@@ -13,7 +14,7 @@ interface Props {
 export function NodeButtons({ kind, node: { id, up, paused }, isBlocked = null, act }: Props) {
   const name = `${kind} ${id}`;
   const button = (label: string, object: string, steps: string, detail?: string) => (
-    <button type="button" class="small" aria-label={`${label} ${object}`} onClick={() => act(steps)}>
+    <button type="button" class="small" aria-label={`${label} ${object}`} onClick={onSingleClick(() => act(steps))}>
       <span>
         {label}
         {detail && <span class="stage-button-detail"> {detail}</span>}

@@ -63,6 +63,10 @@ export function Story({ title, beats, at, markup, isReady, isSettled, onGo, aler
   };
   useKeys({ ArrowRight: next, ArrowLeft: () => go(at - 1) });
   useScrollToStage([at, isReady]);
+  // A learner who returns to a question can answer it again.
+  useLayoutEffect(() => {
+    setGuesses((guesses) => Object.fromEntries(Object.entries(guesses).filter(([beat]) => Number(beat) <= at)));
+  }, [at]);
   useLayoutEffect(() => story.current?.querySelector(".course-story-text")?.scrollTo(0, 0), [at]);
   // The focused button may have disappeared. Continue at the question, or else at the way forward.
   useLayoutEffect(() => {

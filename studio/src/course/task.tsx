@@ -139,6 +139,7 @@ export function TaskPlayer({ task, engine, terms, next, start, onMove, onComplet
           from={lastEntry(current.previous ?? current)}
           to={lastEntry(current)}
           isAnimated={shown.isForward}
+          subject={task.subject}
           terms={new Set(terms)}
         />
       ) : (

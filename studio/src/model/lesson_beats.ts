@@ -3,9 +3,9 @@
 import type { Question } from "../course/chapters";
 import { stepText } from "../play/steps";
 import { line } from "./kdl";
-import { parseNote, withoutOutcome } from "./notes";
+import { toQuestion, withoutOutcome } from "./notes";
 import { quiz } from "./questions";
-import type { Run, State } from "./report";
+import type { Run, State, TimelineEntry } from "./report";
 
 /** One screen of a lesson. Its texts come from the user, and are not HTML. */
 export interface LessonBeat {
@@ -17,12 +17,6 @@ export interface LessonBeat {
   question: Question | null;
 }
 
-export interface LessonPlan {
-  beats: LessonBeat[];
-  /** A description of each invalid question. */
-  errors: string[];
-}
-
 /** A range of entries that ends before a note, or after the expectations of one instant. */
 interface Section {
   first: number;
@@ -31,6 +25,8 @@ interface Section {
   note: string | null;
   authored: Question | null;
   generated: Question | null;
+  /** Whether it is one step of many that are shown one at a time. */
+  isSingleStep?: boolean;
 }
 
 /** An author's question that waits for the entry after its note. */
@@ -53,9 +49,8 @@ export function beatAt(beats: LessonBeat[], entry: number): number {
 }
 
 /** Returns the beats of a run. `predicts` adds the questions about its expectations, and moves no beat. */
-export function lessonPlan(run: Run, predicts: boolean): LessonPlan {
-  const errors: string[] = [];
-  const sections = merge(run, split(run, errors));
+export function lessonBeats(run: Run, predicts: boolean): LessonBeat[] {
+  const sections = merge(run, withShortOpening(run, split(run)));
   const beats: LessonBeat[] = [];
   let note = "";
   for (const [index, section] of sections.entries()) {
@@ -70,10 +65,10 @@ export function lessonPlan(run: Run, predicts: boolean): LessonPlan {
     const caption = paragraphs.filter(Boolean).join("\n\n");
     beats.push({ first, last, caption, question: authored ?? (predicts ? generated : null) });
   }
-  return { beats, errors };
+  return beats;
 }
 
-function split({ steps }: Run, errors: string[]): Section[] {
+function split({ steps }: Run): Section[] {
   const sections: Section[] = [];
   const start = (first: number, note: string | null, authored: Question | null = null) => {
     // The steps before the first note prepare the cluster.
@@ -84,16 +79,12 @@ function split({ steps }: Run, errors: string[]): Section[] {
   let pending: PendingQuestion | null = null;
   for (const [index, entry] of steps.entries()) {
     const previous = steps[index - 1];
-    const report = (error: string) => errors.push(`The note on line ${entry.line}: ${error}`);
     if (entry.kind === "note") {
-      const { before, question, after, error } = parseNote(entry.text);
-      if (error) report(error);
+      const { question } = entry;
+      const before = question?.before ?? entry.text;
       if (pending) start(index, [pending.after, before].filter(Boolean).join("\n\n"), pending.question);
       else if (before || !question || !sections.length) start(index, before);
-      pending = question && { question, after };
-      if (pending && index === steps.length - 1) {
-        report("Nothing follows its question. Add the steps that show the answer.");
-      }
+      pending = question ? { question: toQuestion(question), after: question.after } : null;
     } else if (pending) {
       start(index, pending.after, pending.question);
       pending = null;
@@ -109,13 +100,43 @@ function split({ steps }: Run, errors: string[]): Section[] {
   return sections;
 }
 
+/** Returns whether an entry does something that the learner should see happen. */
+function isAction({ kind, text }: TimelineEntry): boolean {
+  return kind === "step" && !["producer", "consumer", "share-consumer", "settle"].includes(line(text).keyword);
+}
+
+/**
+ * The first beat is shown at its end. If it has most of the lesson's actions, returns the sections with
+ * one for each of those actions instead.
+ */
+function withShortOpening({ steps }: Run, sections: Section[]): Section[] {
+  const nextNote = sections.findIndex(({ note }, index) => index > 0 && note !== null);
+  const rest = nextNote < 0 ? [] : sections.slice(nextNote);
+  const opening = steps.slice(0, rest[0]?.first);
+  const actions = opening.filter(isAction).length;
+  if (actions < 2 || 2 * actions <= steps.filter(isAction).length) return sections;
+
+  const singles: Section[] = [];
+  for (const [index, entry] of opening.entries()) {
+    const current = singles.at(-1);
+    const note = entry.kind === "note" ? (entry.question?.before ?? entry.text) : null;
+    const hasAction = current && opening.slice(current.first, index).some(isAction);
+    // The first beat shows the cluster before any action. A later note stays with its action.
+    const isNew = isAction(entry) ? hasAction || singles.length === 1 : note !== null && hasAction;
+    if (current && !isNew) Object.assign(current, { last: index, note: note ?? current.note });
+    else singles.push({ first: index, last: index, note, authored: null, generated: null, isSingleStep: true });
+  }
+  return [...singles, ...rest];
+}
+
 /** Adds the generated questions, and joins the sections of a note that no question separates. */
 function merge(run: Run, sections: Section[]): Section[] {
   const merged: Section[] = [];
   for (const section of sections) {
     const previous = merged.at(-1);
     const generated = previous && !section.authored ? generatedQuestion(run, section) : null;
-    if (previous?.note && section.note === null && !generated && !previous.generated) previous.last = section.last;
+    const continues = section.note === null && !section.isSingleStep && !generated;
+    if (previous?.note && continues && !previous.generated) previous.last = section.last;
     else merged.push({ ...section, generated });
   }
   return merged;

@@ -17,10 +17,9 @@ interface StoredBranch {
 
 /** A message that is selected on the stage. */
 export interface SelectedMessage {
-  /** Its number among the messages of `partition` after step `from`. Zero is before the first one. */
+  /** Its number among the messages of the view's partition after step `from`. Zero is before the first one. */
   position: number;
   from: number;
-  partition: string | null;
 }
 
 /** How a run is displayed. */
@@ -29,15 +28,28 @@ export interface View {
   isLesson: boolean;
   /** Whether a lesson asks for the result of its expectations. */
   predicts: boolean;
+  /** The partition that the user has chosen. Otherwise the stage follows the steps. */
+  partition: string | null;
+  showsLeaders: boolean;
+  showsSegments: boolean;
   message: SelectedMessage | null;
 }
 
-export const STEPS_VIEW: View = { isLesson: false, predicts: false, message: null };
+export const STEPS_VIEW: View = {
+  isLesson: false,
+  predicts: false,
+  partition: null,
+  showsLeaders: false,
+  showsSegments: false,
+  message: null,
+};
 
 /** The run, the step and the view that are shown. */
 export interface Selection {
   run: number;
   at: number;
+  /** A time before the end of the step. */
+  atMs?: number;
   view: View;
 }
 
@@ -50,6 +62,7 @@ export interface LinkState {
   branch: number;
   run: number;
   at: number;
+  atMs?: number;
 }
 
 /**
@@ -76,8 +89,11 @@ export async function write(linkState: LinkState, view: View = STEPS_VIEW): Prom
   if (view.message) {
     parts.set("message", String(view.message.position));
     parts.set("after", String(view.message.from + 1));
-    if (view.message.partition) parts.set("partition", view.message.partition);
   }
+  if (view.partition) parts.set("partition", view.partition);
+  if (view.showsLeaders) parts.set("leaders", "1");
+  if (view.showsSegments) parts.set("segments", "1");
+  if (linkState.atMs !== undefined) parts.set("time", String(Math.round(linkState.atMs)));
   parts.set("step", String(linkState.at + 1));
   return `#${parts}`;
 }
@@ -104,13 +120,20 @@ export function readSelection(fragment: string): Selection | null {
   const message: SelectedMessage = {
     position: count(parts.get("message"), 0),
     from: parts.has("after") ? count(parts.get("after"), 1) - 1 : at - 1,
-    partition: parts.get("partition"),
   };
   const isLesson = predicts || parts.get("view") === "lesson";
   return {
     run: count(parts.get("run"), 0),
     at,
-    view: { isLesson, predicts, message: parts.has("message") ? message : null },
+    ...(parts.has("time") && { atMs: count(parts.get("time"), 0) }),
+    view: {
+      isLesson,
+      predicts,
+      partition: parts.get("partition"),
+      showsLeaders: parts.has("leaders"),
+      showsSegments: parts.has("segments"),
+      message: parts.has("message") ? message : null,
+    },
   };
 }
 

@@ -1,5 +1,7 @@
 /** The acknowledged records that are lost or duplicated at a step, as the engine has reported them. */
 
+import { clients } from "./clients";
+import { withLastKnownLogs } from "./last_known";
 import { list, type RecordChange, type Run } from "./report";
 
 /** A change that still applies, and the index of its step. */
@@ -34,7 +36,8 @@ export function quoted(names: string[]): string {
 }
 
 /** Returns the sentences that explain a loss or a duplicate. */
-export function explainLoss(run: Run, { status, producer, partition, leader, records, at }: Loss): string[] {
+export function explainLoss(run: Run, loss: Loss): string[] {
+  const { status, producer, partition, leader, records, at } = loss;
   const isOne = records.length === 1;
   const subject = `${quoted(records.map(({ name }) => name))} ${isOne ? "was" : "were"} acknowledged to ${producer}`;
   if (status === "duplicated") {
@@ -47,6 +50,24 @@ export function explainLoss(run: Run, { status, producer, partition, leader, rec
     .findLast(({ kind, replication }) => kind === "LeaderElected" && replication?.partition === partition);
   return [
     `${subject}${isOne ? ` at offset ${records[0]?.offset}` : ""}, and then lost.`,
+    ...explainAcks(run, loss),
     `${election ? `${election.sentence} ` : ""}The log of broker ${leader} does not have ${isOne ? "it" : "them"}.`,
+  ];
+}
+
+/** Returns the part that `acks=1` has had in a loss, if the producer uses it. */
+function explainAcks(run: Run, { producer, partition, records, at }: Loss): string[] {
+  const settings = clients(run, at).find(({ name }) => name === producer)?.settings ?? "";
+  if (!/\backs="?1\b/.test(settings)) return [];
+  const lost = new Set(records.map(({ name, offset }) => `${offset} ${name}`));
+  const holders = new Set<number>();
+  for (const state of [withLastKnownLogs(run, at - 1), withLastKnownLogs(run, at)]) {
+    for (const { broker, log } of state?.partitions.find(({ name }) => name === partition)?.replicas ?? []) {
+      if (log?.records.some(({ offset, value }) => lost.has(`${offset} ${value}`))) holders.add(broker);
+    }
+  }
+  const reason = "Because of acks=1, the leader did not wait for its followers";
+  return [
+    holders.size === 1 ? `${reason}, and no follower had ${records.length === 1 ? "it" : "them"}.` : `${reason}.`,
   ];
 }

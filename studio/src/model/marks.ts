@@ -1,6 +1,6 @@
 /** Timeline markers for the notable events in a step. */
 
-import { isInternal, type Run, type TimelineEntry } from "./report";
+import { isInternal, type Run, type TimelineEntry, type TraceEvent } from "./report";
 
 export type Mark = "failure" | "loss" | "election" | "truncation" | "isr" | "error" | "fault";
 
@@ -25,6 +25,8 @@ const KINDS: Record<string, Mark> = {
   NodeHalted: "fault",
   LogDirectoryOffline: "fault",
 };
+
+export const hasMark = ({ kind }: TraceEvent): boolean => kind in KINDS;
 
 /** Returns the next entry that has a marker, or null if there is none. */
 export function nextMarked(run: Run, at: number): number | null {

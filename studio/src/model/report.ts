@@ -25,6 +25,17 @@ export interface Run {
   steps: TimelineEntry[];
   /** The ids of clients that no step declared. A client without an id has an empty string. */
   clients?: string[];
+  /** A description of each note with a question that cannot be asked. */
+  invalid_questions?: string[];
+}
+
+/** The question in a note, and the text around it. */
+export interface AuthoredQuestion {
+  before: string;
+  text: string;
+  choices: { text: string; is_correct: boolean; explanation: string }[];
+  /** The text that describes the outcome. */
+  after: string;
 }
 
 export interface TimelineEntry {
@@ -34,6 +45,7 @@ export interface TimelineEntry {
   /** The one-based line number in the scenario. */
   line: number;
   text: string;
+  question?: AuthoredQuestion;
   block: string[];
   passed: boolean;
   /** The results that clients received, in the format for display. */

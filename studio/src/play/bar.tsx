@@ -4,8 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Branch, Studio } from "../model/branches";
 import { compareBranches } from "../model/compare";
-import { hasNotes } from "../model/lesson_beats";
-import { quiz } from "../model/questions";
+import { hasNotes, lessonBeats } from "../model/lesson_beats";
 import { runName } from "../model/report";
 import type { Store } from "../studio";
 import type { PlayerProps } from "./player";
@@ -18,10 +17,7 @@ interface Props extends PlayerProps {
 
 export function PlayBar({ store, studio, branch, run, onRun, onExport, children }: Props) {
   const { isLesson, predicts } = store.view;
-  const canPredict = useMemo(
-    () => run.steps.some(({ kind }) => kind === "expectation") && run.steps.some((_, at) => quiz(run, at)),
-    [run],
-  );
+  const canPredict = useMemo(() => lessonBeats(run, true).some(({ question }) => question?.isOptional), [run]);
   const showLesson = (predicts: boolean) => {
     onRun(false);
     if (!isLesson) store.show({});

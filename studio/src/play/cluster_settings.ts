@@ -3,6 +3,9 @@
 import type { Partition, State } from "../model/report";
 import { producerSettings } from "./steps";
 
+/** The id of the scenario that free play generates. */
+export const PLAY_ID = "PLAY";
+
 export interface ClusterSettings {
   brokers: number;
   partitions: number;
@@ -42,7 +45,7 @@ export function settingsOf(state: State, partition: Partition): ClusterSettings 
 /** Returns the scenario for a new cluster. It has records, so that there is something to lose. */
 export function clusterScenario(settings: ClusterSettings): string {
   const isPartitioned = settings.partitions > 1;
-  return `scenario "PLAY" title="Your own cluster"
+  return `scenario "${PLAY_ID}" title="Your own cluster"
 
 cluster brokers=${settings.brokers}
 ${topicDeclaration(settings)}

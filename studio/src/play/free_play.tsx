@@ -7,7 +7,7 @@ import { canAdvance } from "../engine/running_clock";
 import { activePartition, changes } from "../model/changes";
 import { withLastKnownLogs } from "../model/last_known";
 import { nextMarked } from "../model/marks";
-import { withoutChoices } from "../model/notes";
+import { noteText } from "../model/notes";
 import { END } from "../model/opening";
 import type { TimelineEntry } from "../model/report";
 import { Card, Icon } from "../ui";
@@ -48,8 +48,9 @@ interface Props extends PlayerProps {
 }
 
 export function FreePlay(props: Props) {
-  const { store, studio, branch, run, isRunning, onRun, showsSegments, onSegments } = props;
-  const { message } = store.view;
+  const { store, studio, branch, run, isRunning, onRun } = props;
+  const { message, partition: chosen, showsLeaders, showsSegments } = store.view;
+  const setChosen = (partition: string | null) => store.setView({ partition });
   const { at } = studio;
   const last = run.steps.length - 1;
   const isAtEnd = at === last && !studio.moment;
@@ -58,10 +59,8 @@ export function FreePlay(props: Props) {
   const [isEditingSettings, setEditingSettings] = useState(false);
   const [newSettings, setNewSettings] = useState(DEFAULT_SETTINGS);
   const [speed, setSpeed] = useState(1);
-  const [showsLeaders, setShowsLeaders] = useState(false);
   /** The latest step whose animation has ended. */
   const [settled, setSettled] = useState<TimelineEntry | undefined>();
-  const [chosen, setChosen] = useState<string | null>(message?.partition ?? null);
   const [clockError, setClockError] = useState<string | null>(null);
 
   const go = (to: number) => store.show({ at: to });
@@ -71,7 +70,6 @@ export function FreePlay(props: Props) {
   const goToNextMarker = () => nextMarker !== null && go(nextMarker);
   useKeys({ ArrowRight: next, ArrowLeft: () => go(at - 1), Home: () => go(0), End: () => go(last), n: goToNextMarker });
   useKeys({ " ": () => setPlaying(!isPlaying) }, "button, summary, a");
-  useEffect(() => setChosen(message?.partition ?? null), [run.id]);
 
   /** Whether the chart has requested the next state, which is then shown without an animation. */
   const isSeeking = useRef(false);
@@ -128,14 +126,12 @@ export function FreePlay(props: Props) {
   };
   const startCluster = (settings: ClusterSettings) => {
     setNewSettings(settings);
-    setChosen(null);
     onRun(true);
     store.openText(clusterScenario(settings), END);
   };
-  const startExperiment = ({ text, showsSegments }: Experiment) => {
+  const startExperiment = async ({ text, showsSegments }: Experiment) => {
     onRun(false);
-    onSegments(showsSegments);
-    store.openText(text);
+    if (await store.openText(text)) store.setView({ showsSegments });
   };
   const { source } = studio;
   const partitions = partition ? topicPartitions(state, partition) : [];
@@ -146,7 +142,7 @@ export function FreePlay(props: Props) {
   // The author of a scenario with expectations needs its lines.
   const showsLines = run.id !== EXPERIMENT_ID && run.steps.some(({ kind }) => kind === "expectation");
   const describe = showsLines ? undefined : (text: string) => stepText(text, state);
-  const announced = entry.kind === "note" ? withoutChoices(entry.text) : entry.text;
+  const announced = noteText(entry, false);
   return (
     <main class="course-chapter play" aria-busy={store.busy}>
       <PlayBar {...props} onExport={() => setExporting(true)}>
@@ -247,18 +243,20 @@ export function FreePlay(props: Props) {
             showsSegments={showsSegments}
             initialMessage={message?.position}
             onMessage={(position) =>
-              store.setView({ message: position === null ? null : { position, from: shown.current.from, partition } })
+              store.setView(
+                position === null ? { message: null } : { partition, message: { position, from: shown.current.from } },
+              )
             }
             onSettled={() => setSettled(entry)}
             controls={{
               partition,
-              onPartition: (name) => {
-                setChosen(name);
-                store.setView({ message: null });
-              },
+              onPartition: (partition) => store.setView({ partition, message: null }),
               act: stageAct,
               viewSelector: partitions.length > 1 && (
-                <ViewSelector showsLeaders={showsLeaders} onChange={setShowsLeaders} />
+                <ViewSelector
+                  showsLeaders={showsLeaders}
+                  onChange={(showsLeaders) => store.setView({ showsLeaders })}
+                />
               ),
               leaders: partitions.length > 1 && showsLeaders && (
                 <Leaders brokers={state.brokers} partitions={partitions} act={stageAct} />
@@ -273,7 +271,7 @@ export function FreePlay(props: Props) {
                 onRun(false);
                 setPlaying(false);
               },
-              onSegments,
+              onSegments: (showsSegments) => store.setView({ showsSegments }),
             }}
           />
         ) : (

@@ -4,7 +4,7 @@ import { useMemo, useState } from "preact/hooks";
 import { NOTE_MARKUP } from "../course/prose";
 import { Stage } from "../course/stage";
 import { Story } from "../course/story";
-import { beatAt, type LessonBeat, lessonPlan } from "../model/lesson_beats";
+import { beatAt, type LessonBeat, lessonBeats } from "../model/lesson_beats";
 import { Callout, Icon } from "../ui";
 import { isCompact } from "../view/embed";
 import { ErrorBanner } from "../view/errors";
@@ -15,11 +15,10 @@ import { PlayBar } from "./bar";
 import { ALL_TERMS, type PlayerProps, shownPartition, storeInspector } from "./player";
 
 export function LessonPlayer(props: PlayerProps) {
-  const { store, studio, branch, run, showsSegments, onSegments } = props;
-  const { predicts, message } = store.view;
-  const { beats, errors } = useMemo(() => lessonPlan(run, predicts), [run, predicts]);
+  const { store, studio, branch, run } = props;
+  const { predicts, message, partition: chosen, showsSegments } = store.view;
+  const beats = useMemo(() => lessonBeats(run, predicts), [run, predicts]);
   const [isExporting, setExporting] = useState(false);
-  const [chosen, setChosen] = useState<string | null>(message?.partition ?? null);
   /** The beat that was reached with Next, and the latest one whose animation has ended. */
   const [animated, setAnimated] = useState<number | null>(null);
   const [settled, setSettled] = useState<number | null>(null);
@@ -35,7 +34,6 @@ export function LessonPlayer(props: PlayerProps) {
 
   const from = Math.max(0, beat.first - 1);
   const partition = shownPartition(run, beat.last, chosen);
-  const nextQuestion = beats[at + 1]?.question;
   const showSteps = () => {
     store.show({ at: beat.last });
     store.setView({ isLesson: false, predicts: false });
@@ -43,7 +41,7 @@ export function LessonPlayer(props: PlayerProps) {
   const alerts = (
     <>
       {!isExporting && <ErrorBanner error={store.error} onDismiss={store.dismissError} />}
-      {errors.map((error) => (
+      {run.invalid_questions?.map((error) => (
         <Callout key={error} tone="bad" title="Invalid question" role="alert">
           <NOTE_MARKUP.Inline text={error} />
         </Callout>
@@ -97,22 +95,20 @@ export function LessonPlayer(props: PlayerProps) {
           isAnimated={animated === at}
           terms={ALL_TERMS}
           showsSegments={showsSegments}
-          hidesLosses={Boolean(nextQuestion && !nextQuestion.isOptional)}
           initialMessage={message?.position}
-          onMessage={(position) => store.setView({ message: position === null ? null : { position, from, partition } })}
+          onMessage={(position) =>
+            store.setView(position === null ? { message: null } : { partition, message: { position, from } })
+          }
           onSettled={() => setSettled(at)}
           controls={{
             partition,
-            onPartition: (name) => {
-              setChosen(name);
-              store.setView({ message: null });
-            },
+            onPartition: (partition) => store.setView({ partition, message: null }),
             act: null,
             viewSelector: null,
             leaders: null,
             settings: null,
             onReplay: () => {},
-            onSegments,
+            onSegments: (showsSegments) => store.setView({ showsSegments }),
           }}
         />
       </div>

@@ -1,6 +1,6 @@
 /** The page of a scenario, a recording or a new cluster. It shows a lesson or free play. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect } from "preact/hooks";
 import { runTitle } from "../model/report";
 import type { Store } from "../studio";
 import { EmptyState } from "../ui";
@@ -20,12 +20,11 @@ interface Props {
 
 export function PlayPage({ store, isRunning, onRun }: Props) {
   const { studio, branch, run } = store;
-  const [showsSegments, onSegments] = useState(false);
   useEffect(() => {
     if (run) document.title = `${runTitle(run)} (klamm studio)`;
   }, [run]);
   const player: PlayerProps | null =
-    studio && branch && run?.steps.length ? { store, studio, branch, run, showsSegments, onSegments, onRun } : null;
+    studio && branch && run?.steps.length ? { store, studio, branch, run, onRun } : null;
   return (
     <>
       <Header current={studio?.file ? "gallery" : "cluster"} openFile={store.openFile} />

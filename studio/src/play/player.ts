@@ -13,8 +13,6 @@ export interface PlayerProps {
   studio: Studio;
   branch: Branch;
   run: Run;
-  showsSegments: boolean;
-  onSegments: (areShown: boolean) => void;
   /** Starts or stops the clock. */
   onRun: (isRunning: boolean) => void;
 }

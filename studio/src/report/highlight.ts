@@ -44,10 +44,21 @@ export function passesLostRecords({ commits = [], errors, moment }: ClientReques
   });
 }
 
+/** Returns the finding's lowest offset that is at least `start`, or infinity. It can have many. */
+function firstOffsetFrom({ offsets }: Finding, start: number): number {
+  let [low, high] = [0, offsets.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((offsets[middle] ?? start) < start) low = middle + 1;
+    else high = middle;
+  }
+  return offsets[low] ?? Number.POSITIVE_INFINITY;
+}
+
 /** Returns the finding's word for a record, or null if the finding is not about that record. */
 export function labelOf(selected: Finding | null, of: PartitionName, record: ReplicaRecord): string | null {
   const finding = inPartition(selected, of);
-  if (!finding?.offsets.includes(record.offset)) return null;
+  if (!finding || firstOffsetFrom(finding, record.offset) !== record.offset) return null;
   // After an election, another record can take the offset of a lost one.
   const isLost = record.lost !== null;
   if (finding.kind === "record-lost" ? !isLost : record.lost !== null && record.lost < finding.moment) return null;
@@ -66,5 +77,5 @@ export function carries(request: ClientRequest, finding: Finding | null): boolea
   const isAboutProducer =
     ["record-lost", "record-duplicated", "records-reordered"].includes(finding.kind) || !(finding.kind in LABELS);
   if (isAboutProducer !== (request.api === "Produce")) return false;
-  return request.records.some((span) => finding.offsets.some((offset) => covers(span, finding, offset)));
+  return request.records.some((span) => covers(span, finding, firstOffsetFrom(finding, span.from)));
 }

@@ -1,6 +1,7 @@
 /** The buttons that save the stage as a picture, and the run as a web page. */
 
 import { useState } from "preact/hooks";
+import { RejectedError } from "../engine/error";
 import type { Studio } from "../model/branches";
 import type { View } from "../model/link";
 import { offlinePage } from "./offline_page";
@@ -28,24 +29,26 @@ export function SavePictureButton({ size = "small" }: { size?: "small" | "normal
 }
 
 interface Props {
-  studio: Studio;
+  /** Returns the run to save. */
+  load: () => Promise<Studio>;
   view: View;
   /** The partition on the stage. */
   partition: string | null;
   onStatus: (text: string) => void;
 }
 
-export function SavePageButton({ studio, view, partition, onStatus }: Props) {
+export function SavePageButton({ load, view, partition, onStatus }: Props) {
   const [isBusy, setBusy] = useState(false);
   const save = async () => {
     if (isBusy) return;
     setBusy(true);
     onStatus("Collecting the messages…");
     try {
-      download("klamm.html", "text/html", await offlinePage(studio, view, partition));
+      download("klamm.html", "text/html", await offlinePage(await load(), view, partition));
       onStatus("Saved klamm.html.");
     } catch (error) {
-      onStatus(`Cannot save the run. ${(error as Error).message}`);
+      const [first] = error instanceof RejectedError ? error.diagnostics : [];
+      onStatus(`Cannot save the run. ${first ? `Line ${first.line}: ${first.message}` : (error as Error).message}`);
     } finally {
       setBusy(false);
     }

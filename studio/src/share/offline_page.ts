@@ -12,6 +12,7 @@ export async function offlinePage(studio: Studio, view: View, partition: string 
   // The file has whole steps.
   const whole = { ...studio, moment: undefined };
   const { run } = shown(whole);
+  if (run.invalid_questions) throw new Error(run.invalid_questions[0]);
   const { source } = studio;
   const steps: Exported["steps"] = [];
   for (const at of run.steps.keys()) {

@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { causes } from "../model/causes";
+import { hasMark } from "../model/marks";
 import { isInternal, type Run, type TimelineEntry, type TraceEvent, time } from "../model/report";
 
 /** The number of events shown initially. */
@@ -62,9 +63,18 @@ export function Failures({ entry }: { entry: TimelineEntry }) {
   );
 }
 
+/** Returns the events to show initially. Traffic only gets the room that the other events leave. */
+function firstEvents(events: TraceEvent[]): TraceEvent[] {
+  const isTraffic = ({ replication }: TraceEvent) =>
+    replication?.log_end !== undefined || replication?.high_watermark !== undefined;
+  const rank = (event: TraceEvent) => (hasMark(event) ? 0 : isTraffic(event) ? 2 : 1);
+  const chosen = new Set(events.toSorted((one, other) => rank(one) - rank(other)).slice(0, MAX_EVENTS));
+  return events.filter((event) => chosen.has(event));
+}
+
 function Trace({ run, events }: { run: Run; events: TraceEvent[] }) {
   const [all, setAll] = useState(false);
-  const shown = all ? events : events.filter((event) => !isInternal(event)).slice(0, MAX_EVENTS);
+  const shown = all ? events : firstEvents(events.filter((event) => !isInternal(event)));
   return (
     <>
       <h3>Trace events</h3>

@@ -8,6 +8,7 @@ import type { MessageAnimation } from "../model/messages";
 import { controllerStatus, type Run } from "../model/report";
 import type { Store } from "../studio";
 import { Messages } from "./messages";
+import { onSingleClick } from "./single_click";
 
 interface Node {
   id: number;
@@ -55,7 +56,7 @@ export function Nodes({ store, run, at, animation, messages, leaderCounts }: Pro
           type="button"
           class="small"
           aria-label={`${label} ${name} ${node.id}`}
-          onClick={() => store.act(`${keyword} ${node.id}`)}
+          onClick={onSingleClick(() => store.act(`${keyword} ${node.id}`))}
         >
           {label}
         </button>

@@ -21,8 +21,11 @@ export function Advance({ store }: { store: Actor }) {
 
 /** Cuts a link. If the fault is added to a scenario's `text`, it gets a name. */
 export function Cut({ store, nodes, text }: { store: Actor; nodes: { id: number }[]; text?: string }) {
-  const [from, setFrom] = useState("1");
-  const [to, setTo] = useState("2");
+  const [chosenFrom, setFrom] = useState<string>();
+  const [chosenTo, setTo] = useState<string>();
+  const ids = nodes.map(({ id }) => String(id));
+  const from = ids.find((id) => id === chosenFrom) ?? ids[0] ?? "";
+  const to = ids.find((id) => id === chosenTo) ?? ids[1] ?? from;
   const choice = (label: string, value: string, onChoice: (value: string) => void) => (
     <select aria-label={label} value={value} onChange={(event) => onChoice(event.currentTarget.value)}>
       {nodes.map(({ id }) => (

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef } from "preact/hooks";
 import { MARKS, marks } from "../model/marks";
-import { withoutChoices } from "../model/notes";
+import { noteText, openQuestion } from "../model/notes";
 import { type Run, type TimelineEntry, time } from "../model/report";
 import { NoteText, paragraphs } from "./note_text";
 
@@ -25,6 +25,8 @@ export function Steps({ run, at, isTitled = true, describe, onGo }: Props) {
     if (!button || !list || list.scrollHeight <= list.clientHeight) return;
     list.scrollTo({ top: button.offsetTop - list.clientHeight / 3 });
   }, [at, run]);
+  // What follows a question would reveal its answer.
+  const question = openQuestion(run, at);
   return (
     <nav class="steps" aria-label="Steps">
       {isTitled && <h2>{run.title}</h2>}
@@ -40,9 +42,9 @@ export function Steps({ run, at, isTitled = true, describe, onGo }: Props) {
               onClick={() => onGo(index)}
             >
               {entry.kind === "note" ? (
-                <Prose text={withoutChoices(entry.text)} />
+                <Prose text={index > question ? hiddenNote(entry) : noteText(entry, index < at)} />
               ) : (
-                <Line entry={entry} describe={describe} />
+                <Line entry={entry} describe={describe} hidesOutcome={index > question} />
               )}
             </button>
           </li>
@@ -51,6 +53,8 @@ export function Steps({ run, at, isTitled = true, describe, onGo }: Props) {
     </nav>
   );
 }
+
+const hiddenNote = ({ question }: TimelineEntry): string => (question ? `Predict: ${question.text}` : "…");
 
 /** Renders a note's paragraphs. */
 function Prose({ text }: { text: string }) {
@@ -65,8 +69,14 @@ function Prose({ text }: { text: string }) {
   );
 }
 
-function Line({ entry, describe }: { entry: TimelineEntry } & Pick<Props, "describe">) {
-  const found = marks(entry);
+interface LineProps extends Pick<Props, "describe"> {
+  entry: TimelineEntry;
+  hidesOutcome: boolean;
+}
+
+function Line({ entry, describe, hidesOutcome }: LineProps) {
+  const found = hidesOutcome ? [] : marks(entry);
+  const block = hidesOutcome && entry.kind === "expectation" ? [] : entry.block;
   return (
     <>
       {entry.kind === "event" ? entry.text : (describe?.(entry.text) ?? <code>{entry.text}</code>)}
@@ -82,7 +92,7 @@ function Line({ entry, describe }: { entry: TimelineEntry } & Pick<Props, "descr
         </span>
       ))}
       <small>{time(entry.at_ms)}</small>
-      {entry.block.length > 0 && <pre>{entry.block.join("\n")}</pre>}
+      {block.length > 0 && <pre>{block.join("\n")}</pre>}
     </>
   );
 }

@@ -1,6 +1,9 @@
 /** The dialog to copy, edit and run the scenario, and to save its picture or its run. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import { ScenarioSource } from "../engine/scenario_source";
+import { createStudio, type Studio } from "../model/branches";
+import { write } from "../model/link";
 import { END } from "../model/opening";
 import { SavePageButton, SavePictureButton } from "../share/buttons";
 import type { Store } from "../studio";
@@ -29,6 +32,19 @@ export function TextDialog({ store, text, partition, onClose }: Props) {
       setStatus("The browser denied clipboard access. The scenario is selected; copy it manually.");
     }
   };
+  const { studio, view } = store;
+  const isEdited = draft !== text;
+  // The steps of an edited scenario are others, so it opens at the first.
+  const editedView = { ...view, message: null };
+  const link = async () => {
+    if (!isEdited) return location.href;
+    return new URL(await write({ text: draft, others: [], branch: 0, run: 0, at: 0 }, editedView), location.href).href;
+  };
+  const load = async (current: Studio) => {
+    if (!isEdited) return current;
+    const source = new ScenarioSource(store.engine);
+    return createStudio({ source }, { text: draft, reports: await source.run(draft) }, current.run);
+  };
   return (
     <dialog class="export" ref={dialog} aria-labelledby="text-title" onClose={onClose}>
       <h2 id="text-title">Export scenario</h2>
@@ -47,14 +63,14 @@ export function TextDialog({ store, text, partition, onClose }: Props) {
         <button type="button" class="primary" onClick={() => copy(draft, "Scenario")}>
           Copy
         </button>
-        <button type="button" onClick={() => copy(location.href, "Link")}>
+        <button type="button" onClick={async () => copy(await link(), "Link")}>
           Copy link
         </button>
         <button
           type="button"
-          disabled={draft === text}
+          disabled={!isEdited}
           onClick={async () => {
-            if (await store.openText(draft, store.view.isLesson ? undefined : END)) dialog.current?.close();
+            if (await store.openText(draft, view.isLesson ? undefined : END)) dialog.current?.close();
           }}
         >
           Run scenario
@@ -65,8 +81,13 @@ export function TextDialog({ store, text, partition, onClose }: Props) {
       </p>
       <p class="quick">
         <SavePictureButton size="normal" />
-        {store.studio && (
-          <SavePageButton studio={store.studio} view={store.view} partition={partition} onStatus={setStatus} />
+        {studio && (
+          <SavePageButton
+            load={() => load(studio)}
+            view={isEdited ? editedView : view}
+            partition={partition}
+            onStatus={setStatus}
+          />
         )}
         <span role="status">{status}</span>
       </p>

@@ -45,6 +45,11 @@ impl<'a> HtmlReport<'a> {
     }
 
     pub(super) fn add(&mut self, reports: &[Report]) -> Result<(), UsageError> {
+        for report in reports {
+            if let Some(problem) = report.invalid_questions().first() {
+                return Err(UsageError(format!("{} has an invalid question. {problem}", report.file)));
+            }
+        }
         if let Content::Runs { stream, .. } = &mut self.content {
             for report in reports {
                 stream.write_run(report).map_err(|error| temporary_file_error(&error))?;

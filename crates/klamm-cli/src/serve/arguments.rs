@@ -279,6 +279,10 @@ pub(crate) struct Arguments {
     #[cfg(feature = "http")]
     #[arg(long, value_name = "PORT", conflicts_with = "control")]
     pub(super) http: Option<String>,
+    /// Whether a free port may replace that of `http`, because the user has not chosen it.
+    #[cfg(feature = "http")]
+    #[arg(skip)]
+    pub(super) is_default_http: bool,
     #[command(flatten)]
     pub(super) allowed_hosts: super::AllowedHosts,
     /// Keep a recording of up to 32 MiB in memory, for `GET /v1/findings` and for the HTML report
@@ -565,7 +569,10 @@ impl Arguments {
         if self.control.is_some() {
             Err(UsageError(conflict.to_owned()))
         } else {
-            Ok(Self { report: true, ..self })
+            // A browser keeps the course's progress for one port, which links include too.
+            let is_default_http = self.http.is_none();
+            let http = self.http.or_else(|| Some("9192".to_owned()));
+            Ok(Self { report: true, http, is_default_http, ..self })
         }
     }
 

@@ -59,7 +59,15 @@ impl Cluster {
         let control =
             arguments.control.as_deref().map(|address| listen("--scenario-port", address)).transpose()?;
         #[cfg(feature = "http")]
-        let http = arguments.http.as_deref().map(|address| listen("--http", address)).transpose()?;
+        let http = match arguments.http.as_deref().map(|address| listen("--http", address)).transpose() {
+            Err(_) if arguments.is_default_http => {
+                crate::output::warn(
+                    "the web UI's port is in use, so the course does not show your earlier progress",
+                );
+                Some(listen("--http", "0")?)
+            }
+            http => http?,
+        };
         #[cfg(not(feature = "http"))]
         let http: Option<TcpListener> = None;
         #[cfg_attr(not(feature = "http"), expect(unused_variables, reason = "only the control API plays it"))]

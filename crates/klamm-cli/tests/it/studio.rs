@@ -16,8 +16,18 @@ fn studio_opens_the_browser_at_the_running_cluster() {
     fs::set_permissions(&browser, fs::Permissions::from_mode(0o755)).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_klamm"));
     command.env("BROWSER", &browser);
-    // `--report` and `--allow-host` need no `--http` here.
-    let options = ["--json", "--port", "0", "--topic", "orders", "--report", "--allow-host", "a.example"];
+    let options = [
+        "--json",
+        "--port",
+        "0",
+        "--http",
+        "0",
+        "--topic",
+        "orders",
+        "--report",
+        "--allow-host",
+        "a.example",
+    ];
     let studio = KlammProcess::spawn(command, &[&["studio"], &options[..]].concat());
 
     let deadline = Instant::now() + Duration::from_secs(30);
@@ -31,11 +41,18 @@ fn studio_opens_the_browser_at_the_running_cluster() {
 }
 
 #[test]
-fn studio_has_findings_without_further_options() {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_klamm"));
-    command.env("BROWSER", "true");
-    let studio = KlammProcess::spawn(command, &["studio", "--json", "--port", "0"]);
-    let response = studio.http("localhost", "GET /v1/findings", "");
+fn studio_has_findings_and_keeps_its_address_without_further_options() {
+    let start = || {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_klamm"));
+        command.env("BROWSER", "true");
+        // `--allow-host` needs no `--http` here.
+        KlammProcess::spawn(command, &["studio", "--json", "--port", "0", "--allow-host", "a.example"])
+    };
+    let (first, second) = (start(), start());
+    assert_ne!(second.line["http"], "http://127.0.0.1:9192");
+    // A studio of the developer may have the port already.
+    assert!(std::net::TcpStream::connect("127.0.0.1:9192").is_ok());
+    let response = first.http("localhost", "GET /v1/findings", "");
     assert!(response.contains("\"findings\":[]"), "{response}");
 }
 

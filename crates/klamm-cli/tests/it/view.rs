@@ -167,3 +167,20 @@ fn unsupported_files_are_rejected_with_a_hint() {
     );
     assert!(klamm_ok(&["view", "--help"], "").contains("--output"));
 }
+
+#[test]
+fn lesson_with_an_invalid_question_is_not_written() {
+    let dir = tempfile::tempdir().unwrap();
+    let [lesson, page] = ["a.kdl", "a.html"].map(|name| dir.path().join(name).display().to_string());
+    let question = r#""Predict: Who?\n- [ ] 1\nNo.\n- [ ] 2\nNo.""#;
+    fs::write(&lesson, format!("scenario A\ntopic t\n{question}\ncrash 1\n")).unwrap();
+    let output = klamm(&["scenario", "run", &lesson, "--html", &page]);
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    assert!(
+        String::from_utf8_lossy(&output.stderr).contains("line 3: It has 0 correct choices"),
+        "{output:?}"
+    );
+    assert!(!fs::exists(&page).unwrap());
+    // The scenario itself is valid.
+    assert!(klamm(&["scenario", "run", &lesson]).status.success());
+}

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 pub use self::stream::Stream;
 pub(crate) use self::stream::estimate_size;
+use super::question::Question;
 use super::{
     ChangedRecord, Durability, LogDifference, LogState, PartitionState, Record, RecordChange, RecordResult,
     ReplicaDetails, Report, SendStatus, State, TimelineEntry,
@@ -71,7 +72,7 @@ fn run(report: &Report) -> Value {
 
 /// Renders a run without its steps.
 fn run_fields(report: &Report) -> Value {
-    json!({
+    let fields = json!({
         "file": report.file,
         "id": report.id,
         "title": report.title,
@@ -81,7 +82,9 @@ fn run_fields(report: &Report) -> Value {
         "passed": report.passed(),
         "unseen": report.skipped,
         "summary": summary::render(&report.summary),
-    })
+    });
+    let invalid = report.invalid_questions();
+    if invalid.is_empty() { fields } else { with_field(fields, "invalid_questions", invalid.into()) }
 }
 
 fn entry(entry: &TimelineEntry) -> Value {
@@ -111,7 +114,7 @@ fn entry(entry: &TimelineEntry) -> Value {
         let partition = change.of_partition.as_ref().map(|change| change.partition.to_string());
         json!({ "event": change.event.0, "at_ms": at_ms, "partition": partition, "text": change.text })
     });
-    let fields = json!({
+    let mut fields = json!({
         "kind": kind,
         "at_ms": millis(entry.at),
         "line": entry.line,
@@ -126,6 +129,11 @@ fn entry(entry: &TimelineEntry) -> Value {
         "blocked": entry.blocked,
         "failures": failures.collect::<Vec<_>>(),
     });
+    if entry.is_note
+        && let Ok(Some(question)) = Question::parse(&entry.text)
+    {
+        fields["question"] = question.to_json();
+    }
     let events = entry.trace.iter().map(|event| trace(event, entry.started_at)).collect();
     with_field(with_field(fields, "trace", events), "state", state(&entry.state))
 }

@@ -5,6 +5,7 @@ mod client_outcome;
 pub(crate) mod indexed_log;
 pub mod json;
 mod log;
+mod question;
 mod record_change;
 mod record_result;
 mod selection;

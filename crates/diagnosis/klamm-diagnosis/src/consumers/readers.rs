@@ -35,6 +35,8 @@ struct Reader {
 #[derive(Debug, Default)]
 pub(super) struct Readers {
     readers: SortedMap<LogId, SortedMap<ConnectionId, Reader>>,
+    /// The connections that each owner has used. Some have since passed their position on.
+    by_owner: SortedMap<(Owner, LogId), SortedSet<ConnectionId>>,
     /// The offsets that each client has received as the end of a log.
     latest_offsets: SortedSet<(StrBytes, LogId, i64)>,
 }
@@ -65,8 +67,11 @@ impl Readers {
 
     /// Iterates over the connections on which `owner` has read a partition.
     pub(super) fn connections(&self, owner: &Owner, log: LogId) -> impl Iterator<Item = ConnectionId> {
-        let readers = self.readers.get(&log).into_iter().flatten();
-        readers.filter(move |(_, reader)| reader.owner == *owner).map(|(id, _)| *id)
+        let readers = self.readers.get(&log);
+        let used = self.by_owner.get(&(owner.clone(), log)).into_iter().flatten().copied();
+        used.filter(move |id| {
+            readers.and_then(|readers| readers.get(id)).is_some_and(|it| it.owner == *owner)
+        })
     }
 
     /// Returns the time at which the clients closed the last connection on which `owner` read a
@@ -117,6 +122,7 @@ impl Consumers {
         if let Some(kind) = kind {
             progress.on_fetch(model, sent, position(start.offset), kind, group);
         }
+        self.readers.by_owner.entry((owner.clone(), log)).or_default().insert(sent.connection);
         let reader = Reader {
             owner,
             position: start.offset,

@@ -13,6 +13,8 @@ import { assertQuality, SMALL_LAPTOP } from "./quality.js";
 const ROOT = process.env.WORKSPACE_ROOT ?? join(import.meta.dirname, "../..");
 const GUIDE = readFileSync(join(ROOT, "docs/guides/studio.md"), "utf8");
 const [, LESSON] = GUIDE.match(/```kdl\n(scenario "LESSON".*?)```/s);
+// Predict needs an expectation that the author does not ask about.
+const PREDICTABLE = '"Broker 3 fetches again."\nrelease-fetches; settle\nexpect { partition high-watermark=2; }\n';
 const [, width, height] = GUIDE.match(/<iframe .*width="(\d+)" height="(\d+)"/).map(Number);
 
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -42,8 +44,8 @@ function open_file(page, text) {
 }
 
 async function verdict_follows_the_animation(page) {
-  await open_file(page, LESSON);
-  await story(page).getByText("Step 1 of 3").waitFor();
+  await open_file(page, LESSON + PREDICTABLE);
+  await story(page).getByText("Step 1 of 4").waitFor();
   assert.equal(await story(page).locator("strong").innerText(), "committed");
   await button(page, "Next").click();
   await reaches_step(page, 2);
@@ -77,7 +79,7 @@ async function link_keeps_the_message_and_predict(page) {
 
 async function shows_message(page, number) {
   await messages(page).getByText(`${number} of `).waitFor();
-  await story(page).getByText("Step 3 of 3").waitFor();
+  await story(page).getByText("Step 3 of 4").waitFor();
   await page.locator("button[aria-pressed=true]", { hasText: "Predict" }).waitFor({ state: "attached" });
 }
 

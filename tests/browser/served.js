@@ -78,7 +78,7 @@ await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, errors) =
   await row("Node 100 crashed.").waitFor();
   assert.match((await replica(page, 2)).log, /^epoch 0: a, b/);
   await post(http, "/v1/steps", "crash 2 3");
-  await page.getByText("Topics are unknown").waitFor();
+  await page.getByText("All nodes are down").waitFor();
 
   // A new cluster replaces the stopped one.
   child.kill();

@@ -22,7 +22,7 @@ mod tests {
 
     #[test]
     fn reason_names_the_newest_release_that_supports_the_version() {
-        let reason = unsupported_version(ApiKey::Fetch, 3, 4, 18);
+        let reason = unsupported_version(ApiKey::ListOffsets, 0, 1, 11);
         assert!(reason.ends_with("; --kafka-version 3.9 selects a release that supports it"), "{reason}");
         assert!(!unsupported_version(ApiKey::Fetch, 99, 4, 18).contains("--kafka-version"));
     }

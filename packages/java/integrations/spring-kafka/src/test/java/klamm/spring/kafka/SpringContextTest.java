@@ -87,14 +87,18 @@ class SpringContextTest {
   }
 
   @Test
-  void appliesAttributes(@Value("${shop.servers}") String servers) throws Exception {
+  void appliesAttributes(@Value("${shop.servers}") String servers) {
     assertEquals(broker.getBrokersAsString(), servers);
     assertEquals(servers, System.getProperty("spring.embedded.kafka.brokers"));
     assertEquals(2, broker.getKlamm().topic("orders").partitions().size());
     assertEquals(List.of(0, 1, 2), broker.getKlamm().partition("orders", 0).replicas().stream().sorted().toList());
 
     ConfigResource first = new ConfigResource(ConfigResource.Type.BROKER, "0");
-    Config config = broker.doWithAdminFunction(admin -> admin.describeConfigs(List.of(first))).all().get().get(first);
+    // Closing the client can cancel a pending request, so the function waits for the result.
+    Config config = broker.doWithAdminFunction(admin -> {
+      var result = admin.describeConfigs(List.of(first)).values().get(first);
+      return result.toCompletionStage().toCompletableFuture().join();
+    });
     assertEquals("9", config.get("log.retention.hours").value());
     assertEquals("5000", config.get("message.max.bytes").value());
     assertEquals("0", config.get("group.initial.rebalance.delay.ms").value());

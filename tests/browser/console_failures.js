@@ -128,5 +128,6 @@ async function stopped_nodes_serve_nothing(page) {
   await steps(`crash ${nodes.filter(({ state }) => state !== "down").map(({ id }) => id).join(" ")}`);
   await open_tab(page, "Messages");
   await page.getByText("All nodes are down").waitFor();
+  assert.equal(await page.getByRole("tab", { name: "Groups" }).innerText(), "Groups", "the number is unknown");
   await look(page, "down");
 }

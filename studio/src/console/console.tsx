@@ -57,8 +57,10 @@ export function Console({ keywords }: { keywords: Keyword[] }) {
   if (tab === "messages") lastSearch.current = params;
 
   const lacksTopics = Boolean(overview && lacksMetadata(overview));
-  const hasRunningBroker = Boolean(overview?.cluster.nodes.some(({ state }) => state !== "down"));
-  const lacksGroups = Boolean(overview && hasOfflineCoordinator(overview));
+  const hasRunningBroker = Boolean(
+    overview?.cluster.nodes.some(({ role, state }) => role === "broker" && state !== "down"),
+  );
+  const lacksGroups = Boolean(overview && (hasOfflineCoordinator(overview) || !hasRunningBroker));
   const counts: Partial<Record<string, number>> = {
     topics: lacksTopics ? undefined : overview?.topics,
     groups: lacksGroups ? undefined : overview?.groups,

@@ -1,11 +1,12 @@
 //! Sends Fetch requests and handles their responses (`AbstractFetch`, `FetchCollector`).
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_sorted::SortedMap;
 use klamm_wire::messages::fetch_request::FetchTopic;
 use klamm_wire::{ApiKey, ErrorCode, FetchPartition, FetchResponse, Response, Uuid};
 
 use super::subscription_state::{FetchState, Position};
-use super::{Consumer, records};
+use super::{Blocked, Consumer, records};
 use crate::ctx::{ClientCtx, ClientResponse};
 use crate::rules::fetch::{self, FetchConfig, TOPIC_NAME_VERSION};
 use crate::rules::millis;
@@ -26,14 +27,12 @@ pub(super) struct Fetch {
 impl Consumer {
     /// Fetches every partition that has no buffered records.
     pub(super) fn fetch_all(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
-        let mut wanted: klamm_sorted::SortedMap<NodeId, Vec<(TopicPartition, Uuid, Position)>> =
-            klamm_sorted::SortedMap::new();
+        let mut wanted: SortedMap<NodeId, Vec<(TopicPartition, Uuid, Position)>> = SortedMap::new();
         for (name, assigned) in &mut self.assigned {
             let Some(position) = assigned.position.filter(|_| assigned.state == FetchState::Fetching) else {
                 continue;
             };
-            let is_buffered = !assigned.fetched.is_empty() || assigned.position_after_fetched.is_some();
-            if assigned.in_flight || is_buffered || assigned.retry_at > ctx.now {
+            if assigned.in_flight || assigned.is_buffered() || assigned.retry_at > ctx.now {
                 continue;
             }
             let preferred =
@@ -98,6 +97,7 @@ impl Consumer {
     /// Handles a connection that was lost or could not be established. Its fetches have failed and
     /// are retried at the leader (`AbstractFetch.handleFetchFailure`).
     pub(in crate::scripted) fn on_disconnect(&mut self, broker: NodeId) {
+        self.blocked = Blocked::No;
         for assigned in self.assigned.values_mut() {
             assigned.preferred.take_if(|(replica, _)| *replica == broker);
         }
@@ -135,18 +135,20 @@ impl Consumer {
             return;
         }
         let FetchResponse { topics, .. } = response.unwrap_or_default();
+        let names: SortedMap<_, _> = fetch.partitions.iter().map(|(name, id, _)| (id, &name.topic)).collect();
+        let positions: SortedMap<_, _> =
+            fetch.partitions.iter().map(|(name, _, position)| (name, *position)).collect();
         for topic in topics {
+            let topic_name = if topic.topic_id.is_nil() {
+                Some(&topic.topic)
+            } else {
+                names.get(&topic.topic_id).copied()
+            };
+            let Some(topic_name) = topic_name else { continue };
             for partition in topic.partitions {
-                let requested = fetch.partitions.iter().find(|(name, id, _)| {
-                    name.partition == partition.partition
-                        && if topic.topic_id.is_nil() {
-                            name.topic == topic.topic
-                        } else {
-                            *id == topic.topic_id
-                        }
-                });
-                if let Some((name, _, position)) = requested {
-                    self.on_partition(ctx, base, fetch.to, name, *position, partition);
+                let name = TopicPartition::new(topic_name.clone(), partition.partition);
+                if let Some(position) = positions.get(&name) {
+                    self.on_partition(ctx, base, fetch.to, &name, *position, partition);
                 }
             }
         }

@@ -4,7 +4,7 @@ use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedSet;
 
 use super::subscription_state::{FetchState, Position, TopicPartitionState};
-use super::{API_TIMEOUT, Consumer};
+use super::{API_TIMEOUT, Blocked, Consumer};
 use crate::ctx::ClientCtx;
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
@@ -51,9 +51,8 @@ impl Consumer {
             member.prepared();
             self.on_join_prepare(ctx, prepare);
         }
-        let owned: SortedSet<_> = self.assigned.keys().cloned().collect();
         if let Some(Member::Classic(member)) = &mut self.member {
-            member.ensure_active_group(ctx, base, &owned);
+            member.ensure_active_group(ctx, base, self.assigned.keys());
         }
     }
 
@@ -103,6 +102,7 @@ impl Consumer {
             member.request_rejoin();
         }
         self.revoke(ctx, &revoked, false);
+        self.blocked = Blocked::No;
         for name in &assignment {
             base.metadata.add_topic(&name.topic);
             self.assigned.entry(name.clone()).or_insert_with(TopicPartitionState::new);

@@ -5,6 +5,7 @@
 //! poll. Unlike the Java consumer, it uses no fetch session, does not prefetch between polls, and
 //! waits `retry.backoff.ms` after a failed fetch unless a new leader is known.
 
+mod blocked;
 mod fetch;
 mod membership;
 mod offsets;
@@ -16,9 +17,10 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, TopicPartition};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
+use self::blocked::Blocked;
 use self::fetch::Fetch;
 use self::offsets::OffsetQuery;
 use self::subscription_state::{FetchState, Position, TopicPartitionState};
@@ -42,6 +44,7 @@ pub(super) struct Consumer {
     fetches: SortedMap<i32, Fetch>,
     resets: SortedMap<i32, (TopicPartition, i64)>,
     validations: SortedMap<i32, (TopicPartition, Position)>,
+    blocked: Blocked,
     /// Overrides the broker to fetch from, regardless of the leader.
     fetch_from: Option<NodeId>,
     /// The group membership, if there is a group id.
@@ -82,6 +85,7 @@ impl Consumer {
             fetches: SortedMap::new(),
             resets: SortedMap::new(),
             validations: SortedMap::new(),
+            blocked: Blocked::No,
             fetch_from: None,
             queue: VecDeque::new(),
             current: None,
@@ -124,6 +128,7 @@ impl Consumer {
     }
 
     pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
+        self.blocked.start_step();
         let polls = matches!(self.current, Some((_, Job::Poll(_))));
         if let Some(member) = &mut self.member {
             if polls {
@@ -133,7 +138,9 @@ impl Consumer {
         }
         self.drop_lost_partitions(ctx);
         loop {
-            self.check_leader_changes(base);
+            if self.blocked == Blocked::No {
+                self.check_leader_changes(base);
+            }
             if let Some(result) = self.advance(ctx, base) {
                 self.complete(ctx, result);
             }
@@ -239,7 +246,8 @@ impl Consumer {
     }
 
     fn assign(&mut self, base: &mut ClientBase, partitions: Vec<TopicPartition>) {
-        self.assigned.retain(|name, _| partitions.contains(name));
+        let kept: SortedSet<_> = partitions.iter().collect();
+        self.assigned.retain(|name, _| kept.contains(name));
         for name in partitions {
             base.metadata.add_topic(&name.topic);
             self.assigned.entry(name).or_insert_with(TopicPartitionState::new);
@@ -309,7 +317,9 @@ impl Consumer {
     }
 
     fn advance_poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) -> Option<OpResult> {
-        self.collect_fetch(ctx);
+        if self.blocked == Blocked::No {
+            self.collect_fetch(ctx);
+        }
         let Some((_, Job::Poll(poll))) = &mut self.current else { return None };
         let ended = poll.count >= poll.at_least || poll.until <= ctx.now;
         // Return an error only when there are no records to return (`Fetcher.collectFetch`).
@@ -324,6 +334,9 @@ impl Consumer {
             }));
         }
         self.poll_group(ctx, base);
+        if self.blocked != Blocked::No {
+            return self.error.take().map(Err);
+        }
         self.refresh_committed_offsets(ctx, base);
         self.reset_missing_positions();
         if let Some(error) = self.error.take() {
@@ -332,6 +345,7 @@ impl Consumer {
         self.send_reset_requests(ctx, base);
         self.send_validation_requests(ctx, base);
         self.fetch_all(ctx, base);
+        self.check_if_blocked();
         None
     }
 
@@ -418,8 +432,10 @@ impl Consumer {
             self.on_fetch_response(ctx, base, fetch, response);
         } else if let Some((name, timestamp)) = self.resets.remove(&correlation_id) {
             self.on_reset(ctx, base, &name, timestamp, &response);
+            self.check_if_still_blocked(&name);
         } else if let Some((name, position)) = self.validations.remove(&correlation_id) {
             self.on_validated(ctx, base, &name, position, &response);
+            self.check_if_still_blocked(&name);
         } else if let Some(result) = self.on_job_response(ctx, base, correlation_id, &response) {
             self.complete(ctx, result);
         }
@@ -493,6 +509,7 @@ impl Consumer {
 
     fn complete(&mut self, ctx: &mut ClientCtx<'_>, result: OpResult) {
         let Some((id, _)) = self.current.take() else { return };
+        self.blocked = Blocked::No;
         let error = result.as_ref().err().cloned();
         ctx.record_event(Some(id), HistoryEvent::Ended { error });
         ctx.complete(id, result);

@@ -62,6 +62,11 @@ impl TopicPartitionState {
         }
     }
 
+    /// Returns whether a fetch has returned something that no poll has collected yet.
+    pub(super) fn is_buffered(&self) -> bool {
+        !self.fetched.is_empty() || self.position_after_fetched.is_some()
+    }
+
     /// Sets the position and discards the buffered records.
     pub(super) fn seek(&mut self, position: Position, state: FetchState) {
         self.position = Some(position);

@@ -28,11 +28,11 @@ const JOIN_GROUP_TIMEOUT_LAPSE: Duration = Duration::from_secs(5);
 
 impl ClassicMember {
     /// Sends JoinGroup if it is needed and possible. `owned` is the member's current assignment.
-    pub(super) fn maybe_join_group(
+    pub(super) fn maybe_join_group<'a>(
         &mut self,
         ctx: &mut ClientCtx<'_>,
         base: &mut ClientBase,
-        owned: &SortedSet<TopicPartition>,
+        owned: impl Iterator<Item = &'a TopicPartition>,
     ) {
         if !self.rejoin_needed || self.in_flight.is_some() || self.rejoin_at > ctx.now {
             return;
@@ -41,7 +41,7 @@ impl ClassicMember {
         let Some(to) = self.coordinator.ready(ctx, base) else { return };
         let subscription = Subscription {
             topics: self.topics.clone(),
-            owned: owned.clone(),
+            owned: owned.cloned().collect(),
             generation: self.generation.id,
         }
         .encode();

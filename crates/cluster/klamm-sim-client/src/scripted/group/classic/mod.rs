@@ -178,11 +178,11 @@ impl ClassicMember {
     }
 
     /// Drives the join. Called only during a poll.
-    pub(in super::super) fn ensure_active_group(
+    pub(in super::super) fn ensure_active_group<'a>(
         &mut self,
         ctx: &mut ClientCtx<'_>,
         base: &mut ClientBase,
-        owned: &SortedSet<TopicPartition>,
+        owned: impl Iterator<Item = &'a TopicPartition>,
     ) {
         if self.failure.is_some() {
             return;

@@ -110,7 +110,7 @@ func Explore(t testing.TB, exploration Exploration, test func(t testing.TB, clus
 	}
 }
 
-// runResponse is the result of one run. See docs/reference/exploration-protocol.md.
+// runResponse is the result of one run. See crates/scenario/klamm-explore/PROTOCOL.md.
 type runResponse struct {
 	Failure string `json:"failure,omitempty"`
 	Output  string `json:"output,omitempty"`

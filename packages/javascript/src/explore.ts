@@ -1,4 +1,4 @@
-// Runs a test for `klamm explore`. See docs/reference/exploration-protocol.md.
+// Runs a test for `klamm explore`. See crates/scenario/klamm-explore/PROTOCOL.md.
 
 import { spawn } from "node:child_process";
 import { relative } from "node:path";

@@ -1,5 +1,5 @@
 //! Runs tests through the framework that has started this process. The messages are described in
-//! `docs/reference/exploration-protocol.md`.
+//! `crates/scenario/klamm-explore/PROTOCOL.md`.
 
 use std::time::Instant;
 

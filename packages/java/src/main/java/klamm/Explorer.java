@@ -14,7 +14,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A client of {@code klamm explore --runner java}; see docs/reference/exploration-protocol.md. */
+/** A client of {@code klamm explore --runner}; see crates/scenario/klamm-explore/PROTOCOL.md. */
 final class Explorer {
   /** The variable that makes a cluster's process part of a run. */
   static final String DIRECTORY_VARIABLE = "KLAMM_EXPLORE_DIR";

@@ -83,10 +83,16 @@ fn wait_for_start(
             Start::Waiting(limit) if !session.state.is_overdue => {
                 session.tick(STARTUP_INTERVAL.min(limit))?
             }
-            Start::Waiting(_) | Start::TimedOut => return Ok(false),
+            Start::Waiting(_) | Start::TimedOut => break,
         }
         check_running(session)?;
     }
+    // A service that has exited since the last poll only looked idle.
+    if !session.deployment.poll()? {
+        return Err(Stop::Cancelled);
+    }
+    check_running(session)?;
+    Ok(false)
 }
 
 /// Returns a phrase for the time that a wait for the start has taken, and the limit that ended it.

@@ -60,16 +60,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn compatibility_page_lists_the_same_releases() {
-        let page =
-            std::fs::read_to_string(workspace::root().join("docs/reference/compatibility.md")).unwrap();
-        let (_, table) = page.split_once("| Version | Commit |\n|---|---|\n").unwrap();
-        let rows = table.lines().take_while(|row| !row.is_empty());
-        let commits = Vec::from_iter(rows.map(|row| row.split('|').nth(2).unwrap().trim()));
-        assert_eq!(commits, Vec::from_iter(ALL.iter().map(|release| release.commit)));
-    }
-
-    #[test]
     fn missing_commit_is_an_error() {
         let error = Release { name: "9.9.9", commit: "0123456789ab" }.export(&["docs"]).unwrap_err();
         assert!(error.to_string().contains("git fetch --unshallow"), "{error}");

@@ -3,7 +3,6 @@
 use std::fmt::Write as _;
 
 use klamm_wire::KafkaVersion;
-use klamm_wire::api::{APIS, Api};
 
 use crate::config::{OLDER_DEFAULTS, OLDER_MINIMUMS, REMOVED_TOPIC_KEYS};
 use crate::legacy_behavior::{LegacyBehavior, LegacyBehaviors};
@@ -41,8 +40,7 @@ These are the same in every profile:
 
 ## Differences from Kafka 3.6 and 3.9
 
-`cargo xtask conformance --release 3.6.2` compares a profile with that release. In the suites for the APIs that they have, Kafka 3.6.2 and 3.9.1
-differ from their profiles as follows. A few suites stop early, at a request that needs a later release.
+Kafka 3.6.2 and 3.9.1 are known to differ from their profiles as follows.
 
 | Area | What these releases do differently |
 |---|---|
@@ -59,7 +57,6 @@ fn page() -> String {
     releases(&mut page);
     older_configuration(&mut page);
     switches(&mut page);
-    apis(&mut page);
     page.push_str(TAIL);
     page
 }
@@ -97,43 +94,14 @@ fn older_configuration(page: &mut String) {
 
 fn switches(page: &mut String) {
     page.push_str(
-        "\n## Legacy behaviors\n\nThe last column lists the simulator's invariants that the legacy \
-         behavior violates.\n\n| Switch | Default | Legacy behavior | Replaced by | Consequence | \
-         Violates |\n|---|---|---|---|---|---|\n",
+        "\n## Legacy behaviors\n\n| Switch | Default | Legacy behavior | Replaced by | Consequence \
+         |\n|---|---|---|---|---|\n",
     );
     for info in LegacyBehavior::ALL {
         let newest = if info.newest { "on" } else { "off" };
         let cells = [info.old_rule, info.replaced_by, info.loss];
         let cells = cells.map(|cell| cell.split_whitespace().collect::<Vec<_>>().join(" ")).join(" | ");
-        let breaks = info.breaks.join(", ");
-        writeln!(page, "| `{}` | {newest} | {cells} | {breaks} |", info.name)
-            .expect("writing to a string cannot fail");
-    }
-}
-
-fn apis(page: &mut String) {
-    page.push_str(
-        "\n## API versions\n\nThe table lists the versions that a broker supports, starting from each \
-         release in which they changed. APIs that are the same in all profiles are omitted.\n\n| API | \
-         Versions |\n|---|---|\n",
-    );
-    for api in APIS.iter().filter(|api| api.is_advertised_by_broker()) {
-        let mut changes = Vec::new();
-        let mut last = None;
-        for release in KafkaVersion::ALL {
-            let served = Api::versions_in(api, *release);
-            if served != last {
-                changes.extend(served.map(|(min, max)| match min == max {
-                    true => format!("{release}: {min}"),
-                    false => format!("{release}: {min}–{max}"),
-                }));
-                last = served;
-            }
-        }
-        if changes.len() > 1 || !changes.iter().any(|change| change.starts_with("3.3")) {
-            writeln!(page, "| {} | {} |", api.name, changes.join(", "))
-                .expect("writing to a string cannot fail");
-        }
+        writeln!(page, "| `{}` | {newest} | {cells} |", info.name).expect("writing to a string cannot fail");
     }
 }
 

@@ -118,21 +118,15 @@ fn scrape_of_stopped_node_returns_503() {
 }
 
 #[test]
-fn metrics_reference_lists_every_series() {
-    let mut table = String::from("\n| Type | Name | Series |\n|---|---|---|\n");
-    let mut last = "";
-    for metric in METRICS {
-        let kind = match metric.shape {
-            _ if metric.kind == last => String::new(),
-            MetricFormat::Exporter => "`kafka_exporter`".to_owned(),
-            _ => format!("`{}:type={}`", metric.domain, metric.kind),
+fn metrics_reference_lists_every_metric() {
+    let mut table = String::from("\n| Type | Names |\n|---|---|\n");
+    for metrics in METRICS.chunk_by(|first, second| first.kind == second.kind) {
+        let kind = match metrics[0].shape {
+            MetricFormat::Exporter => "kafka_exporter".to_owned(),
+            _ => format!("{}:type={}", metrics[0].domain, metrics[0].kind),
         };
-        last = metric.kind;
-        let labels = match metric.shape {
-            MetricFormat::Times => "`, `…_count",
-            _ => "",
-        };
-        let _ = writeln!(table, "| {kind} | `{}` | `{}{labels}` |", metric.name, metric.exposed());
+        let names = Vec::from_iter(metrics.iter().map(|metric| format!("`{}`", metric.name)));
+        let _ = writeln!(table, "| `{kind}` | {} |", names.join(", "));
     }
     let (path, text) = read_reference();
     let (head, _) =

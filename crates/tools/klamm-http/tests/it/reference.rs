@@ -1,4 +1,4 @@
-//! Generates the endpoint tables of `docs/reference/control-api.md` from the OpenAPI description.
+//! Generates the endpoint table of `docs/reference/control-api.md` from the OpenAPI description.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -8,27 +8,6 @@ use klamm_http::openapi;
 use serde_json::Value;
 
 const MARKER: &str = "<!-- requests: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
-
-/// The section headings, by path prefix. All other paths go in the section "Cluster".
-const SECTIONS: [(&str, &str); 17] = [
-    ("Overview", "/v1/overview"),
-    ("Nodes", "/v1/nodes"),
-    ("Topics", "/v1/topics"),
-    ("Groups", "/v1/groups"),
-    ("Subjects", "/v1/subjects"),
-    ("Metrics", "/metrics"),
-    ("Metrics by name", "/v1/metrics"),
-    ("Clock", "/v1/clock"),
-    ("Steps", "/v1/steps"),
-    ("Faults", "/v1/faults"),
-    ("Client requests", "/v1/requests"),
-    ("Exploration", "/v1/exploration"),
-    ("Trace", "/v1/trace"),
-    ("Why", "/v1/why"),
-    ("Findings", "/v1/findings"),
-    ("Recording", "/v1/recording"),
-    ("Report", "/v1/report"),
-];
 
 /// Returns an object's fields sorted by name, so that the output does not depend on the JSON map's
 /// order.
@@ -55,21 +34,13 @@ fn fields(description: &Value, operation: &Value) -> String {
 
 fn requests() -> String {
     let description = openapi();
-    let mut out = String::new();
-    let of = |path: &str| SECTIONS.iter().find(|(_, prefix)| path.starts_with(prefix)).map(|(name, _)| *name);
-    for section in std::iter::once(None).chain(SECTIONS.iter().map(|(name, _)| Some(*name))) {
-        let _ = writeln!(
-            out,
-            "\n### {}\n\n| Request | Fields | Description |\n|---|---|---|",
-            section.unwrap_or("Cluster")
-        );
-        let paths = sorted(&description["paths"]);
-        for (path, methods) in paths.iter().filter(|(path, _)| of(path) == section) {
-            for (method, operation) in sorted(methods) {
-                let (method, summary) = (method.to_uppercase(), operation["summary"].as_str().unwrap());
-                let _ =
-                    writeln!(out, "| `{method} {path}` | {} | {summary} |", fields(&description, operation));
-            }
+    let mut out = String::from("\n| Request | Fields | Description |\n|---|---|---|\n");
+    for (path, methods) in sorted(&description["paths"]) {
+        for (method, operation) in sorted(methods) {
+            let (method, fields) = (method.to_uppercase(), fields(&description, operation));
+            let summary = operation["summary"].as_str().unwrap();
+            let first_sentence = summary.split_inclusive(". ").next().unwrap().trim_end();
+            let _ = writeln!(out, "| `{method} {path}` | {fields} | {first_sentence} |");
         }
     }
     out

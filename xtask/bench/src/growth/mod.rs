@@ -19,9 +19,8 @@ use self::interfaces::{Cost, Interface};
 const FACTOR: usize = 10;
 /// The highest cost of the large size, as a multiple of that of the usual one.
 const LIMIT: f64 = 13.0;
-/// The number of times that a row is measured before it fails. Other work on the machine only adds
-/// to a cost, so the least one counts.
-const ATTEMPTS: usize = 3;
+/// The number of rounds after which a row fails, if its mean costs still exceed the limit.
+const ROUNDS: usize = 5;
 /// A shorter CPU time is mostly noise, and counts as this one.
 const MIN_CPU_TIME: Duration = Duration::from_millis(2);
 
@@ -86,13 +85,6 @@ impl Row {
         let (cpu_time, memory) = self.growth();
         cpu_time <= LIMIT && memory <= LIMIT
     }
-
-    fn keep_least(&mut self, other: &Self) {
-        for (own, other) in [(&mut self.usual, &other.usual), (&mut self.large, &other.large)] {
-            own.cpu_time = own.cpu_time.min(other.cpu_time);
-            own.peak_kib = own.peak_kib.min(other.peak_kib);
-        }
-    }
 }
 
 /// The rows of all dimensions and interfaces.
@@ -153,23 +145,40 @@ impl Growth {
     }
 }
 
+/// Measures both sizes for about the same time, and the usual one both before and after the large
+/// one. A machine whose speed varies then affects them equally.
 fn measure_rows(klamm: &Path, dimension: &Dimension, interface: Interface) -> Result<Vec<Row>> {
     let (size, is_quadratic) = (interface.usual_size(dimension), dimension.name == QUADRATIC);
-    let measure = || -> Result<Vec<Row>> {
-        let usual = interface.measure(klamm, dimension, size)?;
-        let large = interface.measure(klamm, dimension, size * FACTOR)?;
-        Ok(usual.into_iter().zip(large).map(|(usual, large)| Row { is_quadratic, usual, large }).collect())
-    };
-    let mut rows = measure()?;
-    for _ in 1..ATTEMPTS {
+    let (mut usual_runs, mut large_runs, mut rows) = (Vec::new(), Vec::new(), Vec::new());
+    for _ in 0..ROUNDS {
+        for run in 0..FACTOR {
+            if run == FACTOR / 2 {
+                large_runs.push(interface.measure(klamm, dimension, size * FACTOR)?);
+            }
+            usual_runs.push(interface.measure(klamm, dimension, size)?);
+        }
+        let means = mean_costs(&usual_runs).into_iter().zip(mean_costs(&large_runs));
+        rows = means.map(|(usual, large)| Row { is_quadratic, usual, large }).collect();
         if rows.iter().all(Row::is_linear) {
             break;
         }
-        for (row, again) in rows.iter_mut().zip(measure()?) {
-            row.keep_least(&again);
-        }
     }
     Ok(rows)
+}
+
+/// Returns the mean cost of each operation. Every run has the same operations.
+fn mean_costs(runs: &[Vec<Cost>]) -> Vec<Cost> {
+    let mut means = Vec::new();
+    for (index, first) in runs[0].iter().enumerate() {
+        let cpu_time: Duration = runs.iter().map(|run| run[index].cpu_time).sum();
+        let peak_kib: u64 = runs.iter().map(|run| run[index].peak_kib).sum();
+        means.push(Cost {
+            cpu_time: cpu_time.div_f64(runs.len() as f64),
+            peak_kib: peak_kib / runs.len() as u64,
+            ..*first
+        });
+    }
+    means
 }
 
 #[cfg(test)]
@@ -186,6 +195,12 @@ mod tests {
         assert!(is_linear(cost(129, 1_300, None)));
         assert!(!is_linear(cost(140, 100, None)));
         assert!(!is_linear(cost(10, 1_400, None)));
+    }
+
+    #[test]
+    fn one_fast_run_does_not_decide_a_cost() {
+        let means = mean_costs(&[4, 13, 13].map(|millis| vec![cost(millis, millis * 10, None)]));
+        assert_eq!((means[0].cpu_time, means[0].peak_kib), (Duration::from_millis(10), 100));
     }
 
     #[test]

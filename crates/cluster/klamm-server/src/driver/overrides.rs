@@ -62,7 +62,8 @@ impl State {
                 self.command(Command::Heal(id));
             }
         }
-        if older.is_empty() && !self.world.faults().is_empty() {
+        let has_had_faults = self.world.fault_registry().infos().next().is_some();
+        if older.is_empty() && has_had_faults {
             self.input(klamm_world::Input::ReleaseClients);
         }
         let Overrides { links, wall_clocks, may_have_lost_messages } = std::mem::take(&mut self.overrides);

@@ -223,12 +223,9 @@ impl<T: Backend> Session<T> {
             groups: groups
                 .map(|(name, status)| (name.to_string(), !status.group.members.is_empty()))
                 .collect(),
-            has_active_faults: match backend
-                .with_world(|world| world.faults().iter().any(|fault| fault.armed))
-            {
-                Some(has_active_faults) => has_active_faults,
-                None => self.runner.has_armed(),
-            },
+            has_active_faults: backend
+                .with_world(|world| world.armed_faults().next().is_some())
+                .unwrap_or_else(|| self.runner.has_armed()),
             faults,
             elapsed: self.elapsed(),
         }

@@ -123,6 +123,29 @@ func TestRegistryRespondsWithTheFaultsStatus(t *testing.T) {
 	}
 }
 
+func TestLostAckFiresOnce(t *testing.T) {
+	t.Parallel()
+	cluster := klamm.Start(t, klamm.Topic("orders", 1, 3))
+	// Go
+	lost := cluster.LoseAck("orders")
+	placeOrder(t, cluster.Addresses())
+	if lost.Fired() != 1 {
+		t.Error(lost)
+	}
+}
+
+func placeOrder(t *testing.T, addresses []string) {
+	t.Helper()
+	client, err := kgo.NewClient(kgo.SeedBrokers(addresses...), kgo.DefaultProduceTopic("orders"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if err := client.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestWildcardMatchesAGeneratedTransactionalID(t *testing.T) {
 	t.Parallel()
 	cluster := klamm.Start(t, klamm.Brokers(1), klamm.Topic("totals", 1, 1))

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, beforeEach, describe, test } from "node:test";
+import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { Cluster } from "klamm";
 
 const ITEM = { name: "item", type: "string" };
@@ -23,6 +24,39 @@ test("writes and reads records", async (t) => {
   assert.deepEqual(await cluster.waitForRecords("orders", 0), []);
 });
 
+// JavaScript
+test("an order is billed once", async (t) => {
+  const cluster = await Cluster.start({ topics: ["orders:3", "invoices:3"] }, t);
+  await using _service = await startBilling(cluster.brokers);
+  await cluster.waitUntilConsuming("billing", "orders");
+  await cluster.produce("orders", "a book");
+  assert.equal((await cluster.waitForRecords("invoices", 1))[0].value, "invoice for a book");
+
+  await cluster.waitUntilCaughtUp("billing");
+  assert.equal((await cluster.waitForRecords("invoices", 1)).length, 1);
+});
+
+/** Starts a service that writes an invoice for each order, and then commits the order. */
+async function startBilling(brokers) {
+  const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  const consumer = kafka.consumer({ groupId: "billing", maxWaitTimeInMs: 50 });
+  await producer.connect();
+  await consumer.connect();
+  await consumer.subscribe({ topic: "orders" });
+  await consumer.run({
+    async eachMessage({ message }) {
+      await producer.send({ topic: "invoices", messages: [{ value: `invoice for ${message.value}` }] });
+    },
+  });
+  return {
+    async [Symbol.asyncDispose]() {
+      await consumer.disconnect();
+      await producer.disconnect();
+    },
+  };
+}
+
 test("records are encoded with each version", async (t) => {
   const cluster = await Cluster.start({ brokers: 1, topics: ["orders"], schemaRegistry: true }, t);
   await cluster.registerSchema("orders-value", ORDER);
@@ -43,6 +77,25 @@ test("the registry responds with the fault's status", async (t) => {
   const response = await fetch(`${cluster.schemaRegistryUrl}/schemas/ids/1`);
   assert.deepEqual([response.status, await fault.fired], [503, 1]);
 });
+
+test("a lost ack fires once", async (t) => {
+  const cluster = await Cluster.start({ topics: ["orders"] }, t);
+  // JavaScript
+  const lost = await cluster.loseAck("orders");
+  await placeOrder(cluster.brokers);
+  assert.equal(await lost.fired, 1);
+});
+
+async function placeOrder(brokers) {
+  const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  await producer.connect();
+  try {
+    await producer.send({ topic: "orders", messages: [{ value: "a book" }] });
+  } finally {
+    await producer.disconnect();
+  }
+}
 
 test("a wildcard matches a generated transactional id", async (t) => {
   const cluster = await Cluster.start({ brokers: 1, topics: ["totals"] }, t);

@@ -4,6 +4,7 @@ from urllib.error import HTTPError
 from urllib.request import urlopen
 
 import pytest
+from confluent_kafka import Producer
 
 from klamm import Cluster
 
@@ -48,6 +49,20 @@ def test_registry_responds_with_the_faults_status(klamm: Cluster) -> None:
         urlopen(f"{klamm.schema_registry_url}/schemas/ids/1")
     error.value.close()
     assert fault.fired == 1
+
+
+def place_order(bootstrap_servers: str) -> None:
+    producer = Producer({"bootstrap.servers": bootstrap_servers})
+    producer.produce("orders", "a book")
+    assert producer.flush(30) == 0
+
+
+@pytest.mark.klamm(topics=["orders"])
+def test_lost_ack_fires_once(klamm: Cluster) -> None:
+    # Python
+    lost = klamm.lose_ack("orders")
+    place_order(klamm.bootstrap_servers)
+    assert lost.fired == 1
 
 
 @pytest.mark.klamm(brokers=1, topics=["totals"])

@@ -13,9 +13,10 @@ const TEST_FILES: [(&str, &str); 4] = [
 ];
 
 /// The guides, each with the heading of the section to check if that is not the whole page.
-const GUIDES: [(&str, Option<&str>); 6] = [
+const GUIDES: [(&str, Option<&str>); 7] = [
     ("records", None),
     ("waits", None),
+    ("common-faults", None),
     ("schema-registry", None),
     ("troubleshooting", None),
     ("shared-cluster", None),

@@ -87,6 +87,14 @@ class GuidesTest {
     assertEquals(1, fault.fired());
   }
 
+  @KlammTest(topics = "orders")
+  void lostAckFiresOnce(Klamm klamm) throws Exception {
+    // Java
+    Fault lost = klamm.loseAck("orders");
+    placeOrder(klamm.bootstrapServers());
+    assertEquals(1, lost.fired());
+  }
+
   @KlammTest(brokers = 1, topics = "totals")
   void wildcardMatchesAGeneratedTransactionalId(Klamm klamm) {
     // Java
@@ -113,6 +121,13 @@ class GuidesTest {
         """;
     String message = assertThrows(KlammException.class, wait).getMessage();
     assertTrue(message.contains(shown.strip()), message);
+  }
+
+  private static void placeOrder(String bootstrapServers) throws InterruptedException, ExecutionException {
+    Map<String, Object> servers = Map.of("bootstrap.servers", bootstrapServers);
+    try (var producer = new KafkaProducer<>(servers, new StringSerializer(), new StringSerializer())) {
+      producer.send(new ProducerRecord<>("orders", "a book")).get();
+    }
   }
 
   /** A service that writes an invoice for each order, and then commits the order. */

@@ -7,7 +7,7 @@ use crate::help::HelpLayout as _;
 use crate::{browser, serve};
 
 const HTTP_HELP: &str =
-    "Port or HOST:PORT of the web UI; 0 picks a free port [default: 9192, or else a free port]";
+    "Port or HOST:PORT of the web UI; 0 picks a free port [default: 8192, or else a free port]";
 
 /// Start a cluster and open the web UI: its console, a course on replication, and free play
 #[derive(clap::Args)]

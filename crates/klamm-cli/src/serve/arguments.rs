@@ -549,7 +549,8 @@ impl Arguments {
         let secured = match secure {
             Some(protocol) => Some(ClientConfigs::create(&mut settings, protocol, self.secure_dir)?),
             None if self.secure_dir.is_some() => {
-                let message = "--secure-dir is set, but no files are generated; add --secure PROTOCOL";
+                let message =
+                    "--secure-dir is set, but no files are generated; remove it, or add --secure PROTOCOL";
                 return Err(UsageError(message.to_owned()));
             }
             None => None,
@@ -571,7 +572,7 @@ impl Arguments {
         } else {
             // A browser keeps the course's progress for one port, which links include too.
             let is_default_http = self.http.is_none();
-            let http = self.http.or_else(|| Some("9192".to_owned()));
+            let http = self.http.or_else(|| Some("8192".to_owned()));
             Ok(Self { report: true, http, is_default_http, ..self })
         }
     }

@@ -49,9 +49,9 @@ fn studio_has_findings_and_keeps_its_address_without_further_options() {
         KlammProcess::spawn(command, &["studio", "--json", "--port", "0", "--allow-host", "a.example"])
     };
     let (first, second) = (start(), start());
-    assert_ne!(second.line["http"], "http://127.0.0.1:9192");
+    assert_ne!(second.line["http"], "http://127.0.0.1:8192");
     // A studio of the developer may have the port already.
-    assert!(std::net::TcpStream::connect("127.0.0.1:9192").is_ok());
+    assert!(std::net::TcpStream::connect("127.0.0.1:8192").is_ok());
     let response = first.http("localhost", "GET /v1/findings", "");
     assert!(response.contains("\"findings\":[]"), "{response}");
 }

@@ -14,7 +14,7 @@ use crate::node::{Broker, Controller};
 use crate::server_handle::ServerHandle;
 use crate::{BrokerId, Error, ErrorKind, state};
 
-/// A running cluster with async methods. Dropping it frees all its resources.
+/// A running cluster with async methods. Dropping it stops it.
 ///
 /// ```
 /// use klamm::Cluster;

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use klamm::fault::{DiskFault, DiskScope, Peer};
+use klamm::fault::Peer;
 use klamm::findings::FindingKind;
 use klamm::security::Acl;
 use klamm::{ApiKey, Cluster, ErrorCode, TestResult};
@@ -81,63 +81,10 @@ async fn faults_3(cluster: &Cluster) -> TestResult {
 
 #[rustfmt::skip]
 async fn faults_4(cluster: &Cluster) -> TestResult {
-    let outage = cluster.brokers_down()?;
-    // The application sees that no broker is reachable.
-    outage.heal();
-    Ok(())
-}
-
-#[rustfmt::skip]
-async fn faults_5(cluster: &Cluster) -> TestResult {
     // Rust
     cluster.broker(1)?.crash().await?;
     cluster.broker(1)?.expire_session()?;
     cluster.broker(1)?.restart().await?;
-    Ok(())
-}
-
-#[rustfmt::skip]
-async fn faults_6(cluster: &Cluster) -> TestResult {
-    // Rust
-    let cut = cluster.network().cut(1, 100)?;
-    cluster.broker(1)?.expire_session()?;
-    // Produce a record.
-    cut.heal();
-    Ok(())
-}
-
-#[rustfmt::skip]
-async fn faults_7(cluster: &Cluster) -> TestResult {
-    // Rust
-    let cut = cluster.faults().on_any_request().client_id("billing-1").hold()?;
-    // Wait until the other members have its partitions.
-    cut.heal();
-    Ok(())
-}
-
-#[rustfmt::skip]
-async fn faults_8(cluster: &Cluster) -> TestResult {
-    // Rust
-    let full = DiskFault::Full { scope: DiskScope::Everything, after_bytes: 0 };
-    let _fault = cluster.broker(1)?.disk(full)?;
-    Ok(())
-}
-
-#[rustfmt::skip]
-async fn faults_9(cluster: &Cluster) -> TestResult {
-    // Rust
-    let point = cluster.breakpoint("after_append_before_ack").partition("orders", 0).arm()?;
-    // Send a record without waiting for the result.
-    point.reached().await?;
-    // Inspect the cluster, or inject another fault.
-    point.release();
-    Ok(())
-}
-
-#[rustfmt::skip]
-async fn faults_10(cluster: &Cluster) -> TestResult {
-    // Rust
-    cluster.faults().heal_all();
     Ok(())
 }
 

@@ -16,8 +16,14 @@ const installHint = "build it with `cargo build` in a checkout of klamm, " +
 
 var warned sync.Once
 
-// binary returns the path of the klamm binary, from KLAMM, the release at KLAMM_RELEASE, or the PATH.
+// binary returns the path of the klamm binary, from KLAMM, the release at KLAMM_RELEASE, the PATH, or the module's
+// own release.
 func binary() (string, error) {
+	return findBinary(release{location: homeRelease, checksums: homeChecksums})
+}
+
+// findBinary is like binary, with the module's own release. That has no location in a checkout.
+func findBinary(home release) (string, error) {
 	if named := os.Getenv("KLAMM"); named != "" {
 		path, err := exec.LookPath(named)
 		if err != nil {
@@ -28,22 +34,33 @@ func binary() (string, error) {
 	}
 	platform := runtime.GOOS + "/" + runtime.GOARCH
 	if location := os.Getenv("KLAMM_RELEASE"); location != "" {
-		from := release{location, os.Getenv("KLAMM_RELEASE_SHA256")}
-		path, err := from.install(platform)
-		if err != nil {
-			message := fmt.Sprintf("cannot install klamm from %v: %v; check that KLAMM_RELEASE names a release of "+
-				"version %s, or %s", from, err, Version, installHint)
-			return "", &Error{Name: "BINARY_NOT_FOUND", Message: message}
+		from := release{location: location, digest: os.Getenv("KLAMM_RELEASE_SHA256")}
+		if from.digest == "" {
+			from.checksums = home.checksums
 		}
-		return path, nil
+		return installBinary(from, platform)
 	}
 	path, err := exec.LookPath("klamm")
+	if err == nil {
+		return path, nil
+	}
+	if home.location != "" {
+		return installBinary(home, platform)
+	}
+	remedy := "set KLAMM_RELEASE to the URL or directory of a release, or "
+	if archiveSuffixes[platform] == "" {
+		remedy = fmt.Sprintf("releases have no binary for %s, only for %s, so ", platform, platforms)
+	}
+	return "", &Error{Name: "BINARY_NOT_FOUND", Message: "klamm was not found on the PATH; " + remedy + installHint}
+}
+
+// installBinary returns the path of a release's binary, or an error that states the remedies.
+func installBinary(from release, platform string) (string, error) {
+	path, err := from.install(platform)
 	if err != nil {
-		remedy := "set KLAMM_RELEASE to the URL or directory of a release, or "
-		if archiveSuffixes[platform] == "" {
-			remedy = fmt.Sprintf("releases have no binary for %s, only for %s, so ", platform, platforms)
-		}
-		return "", &Error{Name: "BINARY_NOT_FOUND", Message: "klamm was not found on the PATH; " + remedy + installHint}
+		message := fmt.Sprintf("cannot install klamm from %v: %v; set KLAMM_RELEASE to the URL or directory of a release of "+
+			"version %s, or %s", from, err, Version, installHint)
+		return "", &Error{Name: "BINARY_NOT_FOUND", Message: message}
 	}
 	return path, nil
 }

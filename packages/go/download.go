@@ -47,6 +47,8 @@ type release struct {
 	location string
 	// digest is the expected SHA-256 digest of the checksum file, or "" to trust the location.
 	digest string
+	// checksums replaces the location's checksum file, unless it is "".
+	checksums string
 }
 
 func (r release) isRemote() bool {
@@ -76,8 +78,8 @@ func (r release) install(platform string) (string, error) {
 	if strings.HasSuffix(suffix, ".zip") {
 		name += ".exe"
 	}
-	identity := r.location + r.digest
-	if !r.isRemote() {
+	identity := r.location + r.digest + r.checksums
+	if !r.isRemote() && r.checksums == "" {
 		// A local release is cheap to read, and may have been rebuilt.
 		sums, err := r.read(checksumFile)
 		if err != nil {
@@ -106,18 +108,30 @@ func (r release) install(platform string) (string, error) {
 	return binary, writeExecutable(binary, contents)
 }
 
-// readVerified reads a file and checks it against the checksum file.
-func (r release) readVerified(name string) ([]byte, error) {
-	sums, err := r.read(checksumFile)
+// trustedChecksums returns the digests of the release's files, and the name of their source.
+func (r release) trustedChecksums() (sums, source string, err error) {
+	if r.checksums != "" {
+		return r.checksums, "the Go module", nil
+	}
+	file, err := r.read(checksumFile)
 	if err != nil {
-		return nil, err
+		return "", "", err
 	}
 	// sha256sum prints the file's name after the digest.
 	trusted, _, _ := strings.Cut(strings.TrimSpace(r.digest), " ")
-	if actual := digest(sums); r.digest != "" && !strings.EqualFold(actual, trusted) {
-		return nil, fmt.Errorf("%s has the digest %s, but KLAMM_RELEASE_SHA256 is %s", checksumFile, actual, r.digest)
+	if actual := digest(file); r.digest != "" && !strings.EqualFold(actual, trusted) {
+		return "", "", fmt.Errorf("%s has the digest %s, but KLAMM_RELEASE_SHA256 is %s", checksumFile, actual, r.digest)
 	}
-	for line := range strings.Lines(string(sums)) {
+	return string(file), checksumFile, nil
+}
+
+// readVerified reads a file and checks its digest.
+func (r release) readVerified(name string) ([]byte, error) {
+	sums, source, err := r.trustedChecksums()
+	if err != nil {
+		return nil, err
+	}
+	for line := range strings.Lines(sums) {
 		expected, listed, _ := strings.Cut(strings.TrimSpace(line), "  ")
 		if listed != name {
 			continue
@@ -127,11 +141,11 @@ func (r release) readVerified(name string) ([]byte, error) {
 			return nil, err
 		}
 		if actual := digest(contents); actual != expected {
-			return nil, fmt.Errorf("%s has the digest %s, but %s lists %s", name, actual, checksumFile, expected)
+			return nil, fmt.Errorf("%s has the digest %s, but %s lists %s", name, actual, source, expected)
 		}
 		return contents, nil
 	}
-	return nil, fmt.Errorf("%s does not list %s", checksumFile, name)
+	return nil, fmt.Errorf("%s does not list %s", source, name)
 }
 
 func (r release) read(name string) ([]byte, error) {

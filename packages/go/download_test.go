@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -65,7 +66,7 @@ func TestBinaryIsDownloadedOnce(t *testing.T) {
 	directory := t.TempDir()
 	server := httptest.NewServer(http.FileServer(http.Dir(directory)))
 	defer server.Close()
-	from := release{server.URL, writeRelease(t, directory, "one")}
+	from := release{location: server.URL, digest: writeRelease(t, directory, "one")}
 	wantBinary(t, from, "linux/amd64", "one")
 	wantBinary(t, from, "windows/amd64", "one")
 	server.Close()
@@ -76,9 +77,9 @@ func TestDigestMayBeFollowedByItsFileName(t *testing.T) {
 	useEmptyCache(t)
 	directory := t.TempDir()
 	digest := writeRelease(t, directory, "one")
-	wantBinary(t, release{directory, digest + "  dist/SHA256SUMS\n"}, "linux/amd64", "one")
+	wantBinary(t, release{location: directory, digest: digest + "  dist/SHA256SUMS\n"}, "linux/amd64", "one")
 	// A blank digest must not disable the check.
-	if _, err := (release{directory, " "}).install("linux/amd64"); err == nil {
+	if _, err := (release{location: directory, digest: " "}).install("linux/amd64"); err == nil {
 		t.Error("a blank digest was accepted")
 	}
 }
@@ -105,11 +106,11 @@ func TestInvalidReleaseIsRejected(t *testing.T) {
 		from           release
 		platform, want string
 	}{
-		{release{server.URL, ""}, "windows/amd64", "but SHA256SUMS lists"},
-		{release{server.URL, "abc"}, "linux/amd64", "but KLAMM_RELEASE_SHA256 is abc"},
-		{release{server.URL, ""}, "darwin/arm64", "does not list klamm-" + Version + "-aarch64-macos.tar.gz"},
-		{release{server.URL, ""}, "freebsd/amd64", "no binary for freebsd/amd64, only for linux/amd64"},
-		{release{server.URL + "/missing", ""}, "linux/amd64", "404 Not Found for SHA256SUMS"},
+		{release{location: server.URL}, "windows/amd64", "but SHA256SUMS lists"},
+		{release{location: server.URL, digest: "abc"}, "linux/amd64", "but KLAMM_RELEASE_SHA256 is abc"},
+		{release{location: server.URL}, "darwin/arm64", "does not list klamm-" + Version + "-aarch64-macos.tar.gz"},
+		{release{location: server.URL}, "freebsd/amd64", "no binary for freebsd/amd64, only for linux/amd64"},
+		{release{location: server.URL + "/missing"}, "linux/amd64", "404 Not Found for SHA256SUMS"},
 	} {
 		if _, err := test.from.install(test.platform); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("got %v; want an error with %q", err, test.want)
@@ -127,4 +128,55 @@ func TestDownloadErrorOmitsPassword(t *testing.T) {
 	if !errors.Is(err, ErrorName("BINARY_NOT_FOUND")) || !strings.Contains(err.Error(), "ci:xxxxx@") || strings.Contains(err.Error(), "secret") {
 		t.Error(err)
 	}
+}
+
+// serveHome serves a release, and returns it as a released module knows it, and its directory.
+func serveHome(t *testing.T) (release, string) {
+	if runtime.GOOS+"/"+runtime.GOARCH != "linux/amd64" {
+		t.Skip("the release of this test has no binary for this platform")
+	}
+	useEmptyCache(t)
+	for _, name := range []string{"KLAMM", "KLAMM_RELEASE", "KLAMM_RELEASE_SHA256", "PATH"} {
+		t.Setenv(name, "")
+	}
+	directory := t.TempDir()
+	writeRelease(t, directory, "home")
+	sums, err := os.ReadFile(filepath.Join(directory, checksumFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewServer(http.FileServer(http.Dir(directory)))
+	t.Cleanup(server.Close)
+	return release{location: server.URL, checksums: string(sums)}, directory
+}
+
+func wantFound(t *testing.T, home release, want string) {
+	t.Helper()
+	path, err := findBinary(home)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if contents, err := os.ReadFile(path); string(contents) != want {
+		t.Errorf("%s contains %q, %v; want %q", path, contents, err, want)
+	}
+}
+
+func TestReleasedModuleDownloadsItsBinaryUnlessOneIsOnThePath(t *testing.T) {
+	home, _ := serveHome(t)
+	wantFound(t, home, "home")
+	t.Setenv("PATH", filepath.Dir(program(t, filepath.Join(t.TempDir(), "klamm"))))
+	wantFound(t, home, "#!/bin/sh\n")
+}
+
+func TestReleasedModuleAcceptsAnotherBuildOnlyWithItsDigest(t *testing.T) {
+	home, directory := serveHome(t)
+	digest := writeRelease(t, directory, "rebuilt")
+	for _, location := range []string{"", directory} {
+		t.Setenv("KLAMM_RELEASE", location)
+		if _, err := findBinary(home); err == nil || !strings.Contains(err.Error(), "but the Go module lists") {
+			t.Errorf("KLAMM_RELEASE=%q: %v", location, err)
+		}
+	}
+	t.Setenv("KLAMM_RELEASE_SHA256", digest)
+	wantFound(t, home, "rebuilt")
 }

@@ -20,16 +20,17 @@ jobs:
       name: slow
       command: cargo xtask test --slow
 
-  # After a failure, rerun the failed jobs. Those for crates.io, PyPI and npm skip what they have published.
+  # After a failure, rerun the failed jobs. Those for crates.io, PyPI, npm and Go skip what they have published.
   publish:
     needs: [ci, slow]
     strategy:
       fail-fast: false
       matrix:
-        registry: [crates, pypi, npm, maven, image, github]
+        registry: [crates, pypi, npm, maven, go, image, github]
     runs-on: ubuntu-24.04
     environment: release
-    timeout-minutes: 90
+    # After a burst of five, crates.io accepts one new crate per ten minutes.
+    timeout-minutes: ${{ matrix.registry == 'crates' && 330 || 90 }}
     permissions:
       contents: write
       id-token: write
@@ -50,10 +51,13 @@ jobs:
           package-manager-cache: false
       - run: pipx install twine
         if: matrix.registry == 'pypi'
+      - run: gh auth setup-git
+        if: matrix.registry == 'go'
+        env:
+          GH_TOKEN: ${{ github.token }}
       - run: .github/publish ${{ matrix.registry }} ${{ github.event_name == 'push' && '--upload' || '' }}
         env:
           CARGO_REGISTRY_TOKEN: ${{ matrix.registry == 'crates' && secrets.CARGO_REGISTRY_TOKEN || '' }}
           MAVEN_TOKEN: ${{ matrix.registry == 'maven' && secrets.MAVEN_TOKEN || '' }}
           MAVEN_SIGNING_KEY: ${{ matrix.registry == 'maven' && secrets.MAVEN_SIGNING_KEY || '' }}
-          MAVEN_GROUP: ${{ vars.MAVEN_GROUP }}
-          GH_TOKEN: ${{ contains(fromJSON('["image", "github"]'), matrix.registry) && github.token || '' }}
+          GH_TOKEN: ${{ contains(fromJSON('["go", "image", "github"]'), matrix.registry) && github.token || '' }}

@@ -3,8 +3,8 @@
   klamm-junit5: the Java client of klamm's control API, and its JUnit extension.
 
   `mvn verify` compiles with Error Prone and every lint of javac as errors, and runs the tests against the binary that
-  KLAMM points to. `mvn package -P release -Dklamm.binaries=DIR` builds the release jars: DIR has one binary for each
-  platform, such as linux-x86_64/klamm.
+  KLAMM points to. `mvn package -P release` also builds the jars with the sources and the Javadoc. In a release, the
+  profiles of this POM are replaced by dependencies on klamm-binary.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
@@ -26,7 +26,6 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <klamm.binaries>${project.basedir}/binaries</klamm.binaries>
     <!-- The phase that builds the sources and Javadoc jars, so `mvn verify` does not. -->
     <klamm.docs.phase>install</klamm.docs.phase>
     <spring-boot.version>4.2.1</spring-boot.version>
@@ -104,10 +103,6 @@
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
       </resource>
-      <resource>
-        <directory>${klamm.binaries}</directory>
-        <targetPath>klamm</targetPath>
-      </resource>
     </resources>
     <plugins>
       <plugin>
@@ -152,7 +147,7 @@
           </execution>
         </executions>
         <configuration>
-          <!-- Keep the binaries out of the sources jar. -->
+          <!-- The resources have placeholders that only the build fills in. -->
           <excludeResources>true</excludeResources>
         </configuration>
       </plugin>

@@ -1,15 +1,19 @@
 // Builds the klamm package, and one binary package for each given platform.
 //
-//   node pack.js OUT linux-x64=path/to/klamm …
+//   node pack.js [--repository=URL] OUT linux-x64=path/to/klamm …
 
 import { execFileSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
 
-const [out, ...binaries] = process.argv.slice(2);
+const { values, positionals } = parseArgs({ options: { repository: { type: "string" } }, allowPositionals: true });
+const [out, ...binaries] = positionals;
+// npm's trusted publishing accepts only a package that names the workflow's repository.
+const repository = values.repository && { type: "git", url: values.repository };
 if (!out || !binaries.every((binary) => /^\w+-\w+=./.test(binary))) {
-  console.error("usage: node pack.js OUT linux-x64=path/to/klamm …");
+  console.error("usage: node pack.js [--repository=URL] OUT linux-x64=path/to/klamm …");
   process.exit(2);
 }
 const here = import.meta.dirname;
@@ -23,7 +27,7 @@ function pack(name, description, fill) {
   mkdirSync(folder);
   fill(folder);
   for (const file of ["LICENSE-APACHE", "LICENSE-MIT"]) cpSync(join(here, "../..", file), join(folder, file));
-  writeFileSync(join(folder, "package.json"), JSON.stringify(description, null, 2));
+  writeFileSync(join(folder, "package.json"), JSON.stringify({ ...description, repository }, null, 2));
   execFileSync("npm", ["pack", "--silent", "--pack-destination", resolve(out)], { cwd: folder, stdio: "inherit" });
 }
 

@@ -3,6 +3,7 @@
 //!
 //! The release is built from the binary that the other tests use. Methods that rebuild klamm, such
 //! as `cargo install --git` and the Rust quickstart, are tested by `cargo xtask release --check`.
+//! So is Gradle, which no other test needs.
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -16,23 +17,29 @@ use klamm_tests::{install, java, process, serve, toolchain, workspace};
 /// Java package, which can take over ten minutes.
 const DEADLINE: Duration = Duration::from_mins(20);
 
-/// The tools needed to build a release.
-const TOOLS: [&str; 6] = ["java", "javac", "mvn", "node", "npm", "python3"];
+/// The tools needed to build and install a release.
+const TOOLS: [&str; 8] = ["git", "go", "java", "javac", "mvn", "node", "npm", "python3"];
+
+/// The home of the release. A module proxy escapes its capital letter.
+const HOME: &str = "git.example/Acme/klamm";
 
 fn write_release(dist: &Path) -> Result<()> {
     let mut cargo = workspace::cargo();
     cargo.args(["run", "--quiet", "--package", "xtask", "--", "release", "--skip-kafka-image"]);
-    cargo.arg("--binary").arg(serve::binary()?);
+    cargo.args(["--home", HOME]).arg("--binary").arg(serve::binary()?);
     cargo.arg("--to").arg(dist);
     process::run("release", cargo, &workspace::cache().join("logs"), DEADLINE).map(drop)
 }
 
 #[test]
 #[ignore = "slow: installs packages into an empty project"]
-fn wheel_installs() {
-    if !toolchain::skip("the wheel", &TOOLS) {
+fn packages_install_from_a_release() {
+    if !toolchain::skip("the release", &TOOLS) {
         let dist = workspace::root().join("target/install/dist");
         write_release(&dist).unwrap();
+        install::go_library(&dist, &format!("{HOME}/packages/go")).unwrap();
+        install::maven(&dist).unwrap();
+        install::npm_tarballs(&dist).unwrap();
         install::pip_wheel(&dist).unwrap();
     }
 }

@@ -1,9 +1,12 @@
 //! Installs the release artifacts as a user would, in empty projects outside the repository, and
 //! runs a short test in each: a quickstart as written ([`Guide`]), or one from `tests/install`.
 
+mod dist_project;
 mod examples;
+mod go;
 mod guide;
 mod image;
+mod java;
 mod javascript;
 #[cfg(test)]
 mod package_examples;
@@ -23,15 +26,17 @@ use std::time::Duration;
 use anyhow::Result;
 
 pub use examples::{changed_examples, documented_examples};
+pub use go::go_library;
 pub use guide::Guide;
 pub use image::image;
-pub use javascript::npm_git;
+pub use java::{gradle, maven};
+pub use javascript::{npm_git, npm_tarballs};
 pub use page::{Block, Docs, Failure, blocks};
 pub use python::{pip_git, pip_sdist, pip_wheel};
 pub use rust::{cargo_add, cargo_install};
 pub use transcript::Transcripts;
 
-use crate::{process, workspace};
+use crate::{process, toolchain, workspace};
 
 /// The timeout for one step. Some steps build klamm from source.
 const DEADLINE: Duration = Duration::from_secs(3_000);
@@ -39,12 +44,25 @@ const DEADLINE: Duration = Duration::from_secs(3_000);
 /// The name and function of an installation method.
 pub type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
 
-/// Installs every artifact in `dist` and the packages built from the git URL. `run` is called
-/// with each of these.
-pub fn everything(dist: &Path, run: impl FnMut(Installation<'_>)) {
-    let all: [Installation<'_>; 6] = [
-        ("container image files, in a chroot", &|| image(dist)),
-        ("pip install of the wheel", &|| pip_wheel(dist)),
+/// Calls `run` with each installation that needs only the release in `dist`. `go_module` is the
+/// path of its Go module, if it has one.
+pub fn from_dist(dist: &Path, go_module: Option<&str>, mut run: impl FnMut(Installation<'_>)) {
+    if dist.join("image").exists() {
+        run(("container image files, in a chroot", &|| image(dist)));
+    }
+    match go_module {
+        Some(module) => run(("a Go library and its user", &|| go_library(dist, module))),
+        None => toolchain::report_skip("a Go library and its user", "the release was built without --home"),
+    }
+    run(("a Gradle project", &|| gradle(dist)));
+    run(("a Maven project", &|| maven(dist)));
+    run(("npm install of the tarballs", &|| npm_tarballs(dist)));
+    run(("pip install of the wheel", &|| pip_wheel(dist)));
+}
+
+/// Calls `run` with each installation that compiles klamm, from the git URL or from `dist`.
+pub fn from_source(dist: &Path, run: impl FnMut(Installation<'_>)) {
+    let all: [Installation<'_>; 4] = [
         ("cargo add --git", &cargo_add),
         ("cargo install --git", &cargo_install),
         ("pip install from the git URL", &|| pip_git(None)),

@@ -10,7 +10,7 @@ use flate2::write::GzEncoder;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use super::Release;
+use super::{Platform, Release};
 
 /// The modification time of the files in a tarball: 2000-01-01.
 const MODIFIED: u64 = 946_684_800;
@@ -22,11 +22,21 @@ struct Entry {
     contents: Vec<u8>,
 }
 
-/// Writes `klamm-VERSION-ARCH-OS.tar.gz` or `.zip` for each platform. The Go module downloads them
-/// by these names.
+/// Returns the name of a platform's archive. The Go module downloads it by this name.
+pub(super) fn file_name(release: &Release, platform: Platform) -> String {
+    let extension = if platform.os == "windows" { "zip" } else { "tar.gz" };
+    format!("{}.{extension}", directory(release, platform))
+}
+
+/// Returns the directory in a platform's archive.
+fn directory(release: &Release, platform: Platform) -> String {
+    format!("klamm-{}-{}-{}", release.version, platform.arch, platform.os)
+}
+
+/// Writes `klamm-VERSION-ARCH-OS.tar.gz` or `.zip` for each platform.
 pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     for (platform, binary) in &release.binaries {
-        let name = format!("klamm-{}-{}-{}", release.version, platform.arch, platform.os);
+        let name = directory(release, *platform);
         let read = |file: &str, mode, from: &Path| {
             let contents = fs::read(from).with_context(|| from.display().to_string())?;
             anyhow::Ok(Entry { path: format!("{name}/{file}"), mode, contents })
@@ -35,9 +45,10 @@ pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
         for file in ["CHANGELOG.md", "LICENSE-APACHE", "LICENSE-MIT"] {
             entries.push(read(file, 0o644, &release.root.join(file))?);
         }
+        let archive = release.dist.join(file_name(release, *platform));
         match platform.os {
-            "windows" => write_zip(&release.dist.join(format!("{name}.zip")), &entries)?,
-            _ => write_tarball(&release.dist.join(format!("{name}.tar.gz")), &entries)?,
+            "windows" => write_zip(&archive, &entries)?,
+            _ => write_tarball(&archive, &entries)?,
         }
     }
     Ok(())

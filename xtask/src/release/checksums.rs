@@ -14,11 +14,16 @@ pub(super) fn write(dist: &Path) -> anyhow::Result<()> {
     let mut files = Vec::new();
     list(dist, dist, &mut files)?;
     files.sort();
+    Ok(fs::write(dist.join(FILE), of(dist, files)?)?)
+}
+
+/// Returns the lines of the checksum file for these files in `dist`.
+pub(super) fn of(dist: &Path, files: impl IntoIterator<Item = String>) -> anyhow::Result<String> {
     let mut sums = String::new();
     for file in files {
         writeln!(sums, "{}  {file}", hex(&Sha256::digest(fs::read(dist.join(&file))?)))?;
     }
-    Ok(fs::write(dist.join(FILE), sums)?)
+    Ok(sums)
 }
 
 pub(super) fn hex(digest: &[u8]) -> String {

@@ -28,7 +28,7 @@ pub(super) fn verify(release: &Release) -> anyhow::Result<()> {
 }
 
 /// Lists the packages without `publish = false`.
-fn published(release: &Release) -> anyhow::Result<Vec<String>> {
+pub(super) fn published(release: &Release) -> anyhow::Result<Vec<String>> {
     let metadata =
         cargo(&release.root).args(["metadata", "--locked", "--no-deps", "--format-version=1"]).output()?;
     let metadata: serde_json::Value = serde_json::from_slice(&metadata.stdout)
@@ -36,50 +36,4 @@ fn published(release: &Release) -> anyhow::Result<Vec<String>> {
     let packages = metadata["packages"].as_array().context("cargo metadata names no packages")?;
     let published = packages.iter().filter(|package| package["publish"].is_null());
     Ok(published.filter_map(|package| Some(package["name"].as_str()?.to_owned())).collect())
-}
-
-#[cfg(all(test, target_os = "linux"))]
-mod tests {
-    use std::process::Command;
-
-    use klamm_tests::{TIMEOUT, process, workspace};
-
-    /// Creates a release of three crates, of which `klamm-a` is published, and stand-ins for the
-    /// registry. Like crates.io after a burst, `cargo` accepts only one crate for each call.
-    const RELEASE: &str = r#"
-        mkdir -p .github crates/diagnosis/klamm-diagnosis dist/crates published
-        cp "$1" .github/publish
-        echo 'version = "1.0.0"' >Cargo.toml
-        touch crates/engine.html.gz published/klamm-a
-        for name in a b diagnosis; do tar -cf "dist/crates/klamm-$name-1.0.0.crate" crates/engine.html.gz; done
-        (cd dist && sha256sum crates/* >SHA256SUMS)
-
-        curl() {
-            local url=${*: -1} index=${*: -4:1}
-            if [[ -e published/${url##*/} ]]; then echo '{"vers":"1.0.0"}' >"$index"; echo 200; else echo 404; fi
-        }
-        cargo() {
-            local names=() word
-            for word; do [[ $word != --package=* ]] || names+=("${word#*=}"); done
-            for word in "${names[@]}"; do [[ ! -e published/$word ]] || return 101; done
-            [[ " $* " != *" --dry-run "* ]] || return 0
-            touch "published/${names[0]}"
-            ((${#names[@]} == 1))
-        }
-        sleep() { :; }
-        export -f curl cargo sleep
-
-        GITHUB_REF_NAME=v1.0.0 bash .github/publish crates --upload
-        ls published
-    "#;
-
-    #[test]
-    fn publication_skips_published_crates_and_outlasts_the_rate_limit() {
-        let directory = tempfile::tempdir().unwrap();
-        let mut bash = Command::new("bash");
-        bash.args(["-ec", RELEASE, "bash"]).arg(workspace::root().join(".github/publish"));
-        bash.current_dir(directory.path());
-        let output = process::run("publish", bash, directory.path(), TIMEOUT).unwrap();
-        assert_eq!(output, "klamm-a\nklamm-b\nklamm-diagnosis\n");
-    }
 }

@@ -16,7 +16,8 @@ pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
         call(&mut run("npm", &["ci", "--ignore-scripts", "--no-audit", "--no-fund"]))?;
     }
     let binaries = release.binaries.iter().map(|(it, binary)| format!("{}={}", it.npm, binary.display()));
-    call(run("node", &["pack.js"]).arg(&release.dist).args(binaries))?;
+    let repository = release.home.as_ref().map(|home| format!("--repository=git+{}.git", home.url()));
+    call(run("node", &["pack.js"]).args(repository).arg(&release.dist).args(binaries))?;
     for package in release.files("tgz")? {
         call(run("npm", &["publish", "--dry-run", "--access=public"]).arg(package))?;
     }

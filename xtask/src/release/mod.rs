@@ -9,12 +9,17 @@ mod checksums;
 mod crates;
 mod emulation;
 mod format;
+mod go;
+mod home;
 mod image;
 mod java;
 mod java_integrations;
 mod javascript;
 mod platform;
 mod progress;
+#[cfg(test)]
+#[cfg(target_os = "linux")]
+mod publish_tests;
 mod python;
 mod tools;
 mod versions;
@@ -25,9 +30,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, bail};
-use klamm_tests::install::{self, Guide};
+use klamm_tests::install::{self, Guide, Installation};
 use klamm_tests::workspace;
 
+use self::home::Home;
 use self::progress::Progress;
 use crate::studio::EmbeddedEngine;
 
@@ -37,6 +43,10 @@ pub(crate) use tools::add_target;
 /// Arguments of `cargo xtask release`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
+    /// The git repository that hosts the release, such as github.com/acme/klamm; the Go module
+    /// is named after it, and is not built without it
+    #[arg(long, value_name = "HOST/PATH", value_parser = Home::parse)]
+    home: Option<Home>,
     /// Build only for these platforms: host, linux-x86_64, linux-aarch64, macos-x86_64,
     /// macos-aarch64 or windows-x86_64 [default: all]
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = Platform::parse)]
@@ -48,7 +58,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "DIR", default_value = "dist")]
     to: PathBuf,
     /// Do not build the klamm-kafka image, which needs Debian's packages
-    #[arg(long, conflicts_with_all = ["images_only", "check"])]
+    #[arg(long, conflicts_with = "images_only")]
     skip_kafka_image: bool,
     /// Build only the container images, and with --check test only those
     #[arg(long)]
@@ -78,8 +88,10 @@ enum Check {
     Images,
     /// Verify each packaged crate
     Crates,
-    /// Install everything in empty projects, including from source
+    /// Install the packages in empty projects, from the output directory alone
     Installations,
+    /// Install with Cargo and pip from the sources, which compiles klamm
+    SourceBuilds,
     /// Follow the README and the quickstarts as written
     Guides,
     /// Test the replication fast path on 1,000 seeds
@@ -99,9 +111,18 @@ struct Release {
     binaries: BTreeMap<Platform, PathBuf>,
     /// The version of all artifacts.
     version: &'static str,
+    /// The repository that hosts the release.
+    home: Option<Home>,
 }
 
 impl Release {
+    /// Returns a release of version 1.0.0, whose binaries do not exist.
+    #[cfg(test)]
+    fn without_binaries(dist: &Path, platforms: &[Platform]) -> Self {
+        let binaries = platforms.iter().map(|platform| (*platform, PathBuf::new())).collect();
+        Self { root: workspace::root(), dist: dist.into(), binaries, version: "1.0.0", home: None }
+    }
+
     /// Returns a platform's binary, or `None` if the platform is not selected.
     fn binary(&self, platform: Platform) -> Option<&Path> {
         self.binaries.get(&platform).map(PathBuf::as_path)
@@ -124,19 +145,22 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.images_only && !arguments.platform.iter().all(has_image) {
         bail!("container images exist only for Linux; pass --platform linux-x86_64 or linux-aarch64");
     }
+    if arguments.skip_kafka_image && arguments.checks(Check::Images) {
+        bail!("--skip-kafka-image leaves no image to check; select other parts with --check PART,PART");
+    }
     // The slow tests package a binary while a release is being checked.
     let state =
         root.join("target/release-state").join(if arguments.binary.is_some() { "prebuilt" } else { "built" });
     fs::create_dir_all(&state)?;
-    let options =
-        format!("{:?}", (&dist, &arguments.platform, arguments.skip_kafka_image, arguments.images_only));
+    let Arguments { home, platform, skip_kafka_image, images_only, .. } = arguments;
+    let options = format!("{:?}", (&dist, home, platform, skip_kafka_image, images_only));
     let fingerprint = match progress::fingerprint(&root, &options) {
         Err(error) if arguments.resume => return Err(error.context("--resume needs a git checkout")),
         fingerprint => fingerprint.unwrap_or_default(),
     };
     let mut progress =
         Progress::open(state.join("progress.txt"), fingerprint, arguments.resume && dist.is_dir())?;
-    let release = Release { binaries: binaries(&root, arguments)?, root, dist, version };
+    let release = Release { binaries: binaries(&root, arguments)?, root, dist, version, home: home.clone() };
     progress.run("the build", || build(&release, arguments))?;
     eprintln!("==> wrote {}", release.dist.display());
     if arguments.check.is_empty() { Ok(()) } else { check(&release, arguments, &mut progress) }
@@ -167,6 +191,10 @@ fn pack(release: &Release, arguments: &Arguments) -> anyhow::Result<()> {
     }
     if !arguments.images_only {
         archive::pack(release)?;
+        match &release.home {
+            Some(home) => go::pack(release, home)?,
+            None => eprintln!("==> go/: NOT BUILT: the module needs a path; pass --home"),
+        }
         python::pack(release)?;
         javascript::pack(release)?;
         java::pack(release)?;
@@ -200,7 +228,12 @@ fn check(release: &Release, arguments: &Arguments, progress: &mut Progress) -> a
         progress.check("the check of the crates", || crates::verify(release));
     }
     if arguments.checks(Check::Installations) {
-        install::everything(&release.dist, |(name, install)| progress.check(name, install));
+        let go_module = release.home.as_ref().map(Home::go_module);
+        let run = |(name, install): Installation<'_>| progress.check(name, install);
+        install::from_dist(&release.dist, go_module.as_deref(), run);
+    }
+    if arguments.checks(Check::SourceBuilds) {
+        install::from_source(&release.dist, |(name, install)| progress.check(name, install));
     }
     if arguments.checks(Check::Guides) {
         for guide in Guide::ALL {
@@ -296,8 +329,7 @@ mod tests {
         let matches = Arguments::augment_args(clap::Command::new("release"))
             .get_matches_from(["release", "--images-only"]);
         let binaries = [(Platform::LINUX_X86_64, std::env::current_exe().unwrap())].into();
-        let release =
-            Release { root: workspace::root(), dist: dist.path().into(), binaries, version: "1.0.0" };
+        let release = Release { binaries, ..Release::without_binaries(dist.path(), &[]) };
         let error = pack(&release, &Arguments::from_arg_matches(&matches).unwrap()).unwrap_err();
         assert!(error.to_string().contains("it is linked dynamically"), "{error}");
         assert_eq!(dist.path().read_dir().unwrap().count(), 0);

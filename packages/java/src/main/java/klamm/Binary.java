@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Locates the klamm binary: the KLAMM environment variable, then the jar, then the PATH. */
+/** Locates the klamm binary: the KLAMM environment variable, then a klamm-binary jar, then the PATH. */
 final class Binary {
   /** The directory to extract the binary to if the cache is unusable, or null until it is needed. */
   private static Path temporary;
@@ -48,14 +48,14 @@ final class Binary {
 
   /** Explains why there is no binary for a platform. */
   static String notFound(String platform) {
-    String problem = "no klamm binary for " + platform + " was found in this jar or on the PATH";
+    String problem = "no klamm binary for " + platform + " was found on the class path or on the PATH";
     return Platform.RELEASED.contains(platform)
-        ? problem + "; use the klamm-junit5 jar with the classifier " + platform + " or without a classifier"
+        ? problem + "; add the dependency klamm-binary of a release, with the classifier " + platform
         : problem + "; releases have binaries only for " + String.join(", ", Platform.RELEASED);
   }
 
   private static URL resource() {
-    return Binary.class.getResource("/klamm/" + Platform.name() + "/" + Platform.EXECUTABLE);
+    return Binary.class.getClassLoader().getResource("klamm/" + Platform.name() + "/" + Platform.EXECUTABLE);
   }
 
   private static KlammException missing(String what) {

@@ -12,7 +12,7 @@ use crate::workspace;
 /// A program that starts a cluster and fails a partition over.
 const PROGRAM: &str = "tests/platforms/launchers/launch.mjs";
 
-/// Runs `npm install` on a release's package and its binary for this platform, and starts a cluster.
+/// Runs `npm install` on a release's packages for this platform, and starts a cluster.
 ///
 /// # Errors
 ///

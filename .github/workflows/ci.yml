@@ -75,7 +75,7 @@ jobs:
             -v "$PWD/target/release-tools/debian:/debs" -w /debs debian:12 \
             sh -c 'dpkg --add-architecture arm64 && apt-get update && apt-get download "$@"' sh "${packages[@]}"
       - name: Build the release for all platforms
-        run: cargo xtask release
+        run: cargo xtask release --home "github.com/$GITHUB_REPOSITORY"
       - uses: actions/upload-artifact@v7
         with:
           name: dist

@@ -67,7 +67,9 @@ def test_javascript() -> None:
 
 def test_java() -> None:
     (directory,) = DIST.glob("maven/klamm/klamm-junit5/[0-9]*")
-    launch("java", "-cp", directory / f"klamm-junit5-{directory.name}.jar", "Launch.java")
+    jars = [directory / f"klamm-junit5-{directory.name}.jar"]
+    jars += DIST.glob("maven/klamm/klamm-binary/*/*.jar")
+    launch("java", "-cp", os.pathsep.join(map(str, jars)), "Launch.java")
 
 
 def test_go(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -7,7 +7,7 @@ use crate::disk::{Disk, DiskError, FileId, FileKind};
 use crate::names;
 
 /// An index entry. Its offset is stored relative to the segment's base offset.
-pub(super) trait Entry: Copy {
+pub(crate) trait Entry: Copy {
     /// The file name suffix of this index type.
     const FILE_SUFFIX: &str;
 
@@ -24,7 +24,7 @@ pub(super) trait Entry: Copy {
 
 /// An index file and its last entry.
 #[derive(Debug, Clone)]
-pub(super) struct SparseIndex<E> {
+pub(crate) struct SparseIndex<E> {
     location: IndexLocation,
     base_offset: i64,
     entries: usize,
@@ -44,12 +44,12 @@ impl<E: Entry> SparseIndex<E> {
     /// Creates an empty index whose file is created with the first entry or by
     /// [`ensure_file`](Self::ensure_file). Until then, the file must not exist and the directory
     /// must not be renamed.
-    pub(super) const fn new_lazy(dir: Arc<str>, base_offset: i64, max_bytes: u32) -> Self {
+    pub(crate) const fn new_lazy(dir: Arc<str>, base_offset: i64, max_bytes: u32) -> Self {
         let max_entries = max_bytes as usize / E::SIZE;
         Self { location: IndexLocation::NotCreated(dir), base_offset, entries: 0, max_entries, last: None }
     }
 
-    pub(super) fn open(
+    pub(crate) fn open(
         disk: &mut dyn Disk,
         path: &str,
         base_offset: i64,
@@ -65,7 +65,7 @@ impl<E: Entry> SparseIndex<E> {
     }
 
     /// Returns the file, creating it if needed.
-    pub(super) fn ensure_file(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
+    pub(crate) fn ensure_file(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
         match &self.location {
             IndexLocation::File(file) => Ok(*file),
             IndexLocation::NotCreated(dir) => {
@@ -78,7 +78,7 @@ impl<E: Entry> SparseIndex<E> {
     }
 
     /// Returns the file, if it has been created.
-    pub(super) const fn file(&self) -> Option<FileId> {
+    pub(crate) const fn file(&self) -> Option<FileId> {
         match self.location {
             IndexLocation::File(file) => Some(file),
             IndexLocation::NotCreated(_) => None,
@@ -93,7 +93,7 @@ impl<E: Entry> SparseIndex<E> {
         self.base_offset
     }
 
-    pub(super) const fn size_bytes(&self) -> u64 {
+    pub(crate) const fn size_bytes(&self) -> u64 {
         (self.entries * E::SIZE) as u64
     }
 
@@ -102,22 +102,22 @@ impl<E: Entry> SparseIndex<E> {
         self.max_entries.saturating_sub(self.entries)
     }
 
-    pub(super) const fn set_max_bytes(&mut self, max_bytes: u32) {
+    pub(crate) const fn set_max_bytes(&mut self, max_bytes: u32) {
         self.max_entries = max_bytes as usize / E::SIZE;
     }
 
-    pub(super) const fn last(&self) -> Option<E> {
+    pub(super) const fn last_entry(&self) -> Option<E> {
         self.last
     }
 
-    pub(super) fn all(&self, disk: &dyn Disk) -> Result<Vec<E>, DiskError> {
+    pub(super) fn entries(&self, disk: &dyn Disk) -> Result<Vec<E>, DiskError> {
         let bytes = self.contents(disk)?;
         Ok((0..self.entries).filter_map(|n| self.entry(bytes, n)).collect())
     }
 
     /// Returns whether the file contains only complete entries and `follows` accepts each of them
     /// given its predecessor. Scans every entry.
-    pub(super) fn is_sane(
+    pub(super) fn is_ordered(
         &self,
         disk: &dyn Disk,
         follows: impl Fn(Option<E>, E) -> bool,
@@ -169,7 +169,7 @@ impl<E: Entry> SparseIndex<E> {
     }
 
     /// Adds an entry. The caller must keep the entries sorted.
-    pub(super) fn append(&mut self, disk: &mut dyn Disk, entry: E) -> Result<(), DiskError> {
+    pub(super) fn push(&mut self, disk: &mut dyn Disk, entry: E) -> Result<(), DiskError> {
         let file = self.ensure_file(disk)?;
         disk.append_bytes(file, entry.write(self.base_offset).as_ref())?;
         self.entries += 1;
@@ -187,7 +187,7 @@ impl<E: Entry> SparseIndex<E> {
         self.keep(disk, keep)
     }
 
-    pub(super) fn reset(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
+    pub(crate) fn reset(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
         self.keep(disk, 0)
     }
 

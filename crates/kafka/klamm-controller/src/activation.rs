@@ -8,11 +8,11 @@ use klamm_log::LogError;
 use klamm_metadata::record::AbortTransactionRecord;
 use klamm_metadata::{MetadataPublisher, MetadataRecord};
 use klamm_wire::api::api_of;
-use klamm_wire::record::batch::BatchIter;
+use klamm_wire::record::batch::{BatchIter, concat_slices};
 use klamm_wire::{ErrorCode, Request, StrBytes};
 
 use crate::controller::{Controller, DeferredResponse};
-use crate::raft::join;
+
 use crate::state::ClusterState;
 use crate::{feature_control, replication_control};
 
@@ -130,7 +130,7 @@ impl Controller {
         }
         while self.applied < committed {
             let before = self.applied;
-            for batch in BatchIter::new(join(&self.raft.read_committed(before)?)) {
+            for batch in BatchIter::new(concat_slices(&self.raft.read_committed(before)?)) {
                 let batch = batch.map_err(|error| self.raft.corrupt(&error))?;
                 if batch.header.next_offset() > committed {
                     break;
@@ -152,7 +152,7 @@ impl Controller {
     /// such as voter sets.
     pub(crate) fn apply_raft_batches(&mut self) -> Result<(), LogError> {
         while self.applied < self.raft.next_offset() {
-            for batch in BatchIter::new(join(&self.raft.read_all(self.applied)?)) {
+            for batch in BatchIter::new(concat_slices(&self.raft.read_all(self.applied)?)) {
                 let batch = batch.map_err(|error| self.raft.corrupt(&error))?;
                 self.state.replay_batch(&batch).map_err(|error| self.raft.corrupt(&error))?;
                 self.applied = batch.header.next_offset();

@@ -1,9 +1,9 @@
 //! Loads the metadata log into a node's own image (`MetadataLoader`, `BrokerMetadataPublisher`).
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
-use klamm_wire::record::batch::{BatchIter, RecordBatch};
+use klamm_wire::record::batch::{BatchIter, RecordBatch, concat_slices};
 
 use crate::delta::MetadataDelta;
 use crate::image::{MetadataImage, Provenance};
@@ -77,7 +77,7 @@ impl MetadataPublisher {
     /// Uncommitted batches are left for a later call, and offsets that are already loaded are
     /// skipped.
     pub fn load_records(&mut self, records: &[Bytes], high_watermark: i64) -> Result<(), MetadataError> {
-        for batch in BatchIter::new(join(records)) {
+        for batch in BatchIter::new(concat_slices(records)) {
             let batch = batch.map_err(|error| MetadataError::Malformed(error.to_string()))?;
             if batch.header.next_offset() > high_watermark {
                 break;
@@ -158,18 +158,6 @@ impl MetadataPublisher {
     pub fn publish(&mut self) -> Option<MetadataDelta> {
         if self.delta.is_empty() { None } else { Some(std::mem::take(&mut self.delta)) }
     }
-}
-
-/// Concatenates log slices. The copy is negligible compared with applying the records.
-fn join(slices: &[Bytes]) -> Bytes {
-    if let [only] = slices {
-        return only.clone();
-    }
-    let mut joined = BytesMut::with_capacity(slices.iter().map(Bytes::len).sum());
-    for slice in slices {
-        joined.extend_from_slice(slice);
-    }
-    joined.freeze()
 }
 
 #[cfg(test)]

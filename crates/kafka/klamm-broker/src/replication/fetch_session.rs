@@ -26,7 +26,8 @@ pub(crate) const INITIAL_EPOCH: i32 = 0;
 /// The epoch of a sessionless fetch, or of one that closes the session.
 pub(crate) const FINAL_EPOCH: i32 = -1;
 
-/// Returns the epoch that follows `epoch`.
+/// Returns the epoch that follows `epoch`, in a fetch session or a share session
+/// (`FetchMetadata.nextEpoch`, `ShareRequestMetadata.nextEpoch`).
 pub(crate) const fn next_epoch(epoch: i32) -> i32 {
     if epoch < 0 {
         FINAL_EPOCH

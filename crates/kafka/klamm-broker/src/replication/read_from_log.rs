@@ -1,6 +1,5 @@
 //! Reads a partition for a fetch, and applies the checks and limits (`ReplicaManager.readFromLog`).
 
-use bytes::{Bytes, BytesMut};
 use klamm_common::trace::EventDetail;
 use klamm_common::trace::cause::ProposalCause;
 use klamm_common::{Blocker, Ctx, NodeId, Rejection, TopicPartition, uuid_text};
@@ -9,7 +8,7 @@ use klamm_log::{FetchData, FetchIsolation, ReadError};
 use klamm_metadata::{AclOperation, ResourceType};
 use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::fetch_response::{AbortedTransaction, EpochEndOffset};
-use klamm_wire::record::batch::BatchIter;
+use klamm_wire::record::batch::{BatchIter, concat_slices};
 use klamm_wire::{ErrorCode, FetchPartition, StrBytes, Uuid};
 
 use super::ReplicaManager;
@@ -456,16 +455,4 @@ fn redirect_to_replica(partition: &Partition, index: i32, replica: NodeId) -> Fe
         preferred_read_replica: BrokerId(replica.0),
         ..FetchPartition::error(index, ErrorCode::None)
     }
-}
-
-/// Concatenates log slices into one buffer.
-pub(crate) fn concat_slices(slices: &[Bytes]) -> Bytes {
-    if let [only] = slices {
-        return only.clone();
-    }
-    let mut joined = BytesMut::with_capacity(slices.iter().map(Bytes::len).sum());
-    for slice in slices {
-        joined.extend_from_slice(slice);
-    }
-    joined.freeze()
 }

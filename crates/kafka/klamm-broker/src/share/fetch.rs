@@ -8,7 +8,7 @@ use klamm_common::{Ctx, NodeId, Rejection, ReplyTo, ShareEvent, WaitReason};
 use klamm_log::{FetchData, FetchIsolation, ReadError};
 use klamm_wire::messages::share_fetch_response::{AcquiredRecords, PartitionData};
 use klamm_wire::messages::{ResponseKind, ShareFetchResponse};
-use klamm_wire::record::batch::BatchIter;
+use klamm_wire::record::batch::{BatchIter, concat_slices};
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
 use super::acquire::{Acquired, Acquisition, OffsetRange, count};
@@ -19,7 +19,7 @@ use crate::replication::ReplicaManager;
 use crate::replication::partition::fetch::{FetchParams, PartitionFetch};
 use crate::replication::partition::fetch_error::ReadFailure;
 use crate::replication::purgatory::OpId;
-use crate::replication::read_from_log::concat_slices;
+
 use crate::services::BrokerServices;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 

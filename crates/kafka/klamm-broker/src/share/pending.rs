@@ -16,7 +16,8 @@ use super::manager::{SharePartitionManager, trace_changes, trace_name, trace_ren
 use super::persister::Callback;
 use super::purgatory::{Acknowledged, Fetched, PartitionAcknowledgements, Pending, PendingId, RequestKind};
 use super::reasons::failed_acknowledgement;
-use super::session::{FINAL_EPOCH, SessionKey, TopicPartitionId, next_epoch, session_not_found};
+use super::session::{SessionKey, TopicPartitionId, session_not_found};
+use crate::replication::fetch_session::{FINAL_EPOCH, next_epoch};
 use crate::services::BrokerServices;
 use klamm_coordinator::UNKNOWN_PARTITION;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;

@@ -9,10 +9,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use rustc_hash::FxHasher;
 
-/// The epoch that opens a session.
-pub(crate) const INITIAL_EPOCH: i32 = 0;
-/// The epoch that closes a session.
-pub(crate) const FINAL_EPOCH: i32 = -1;
+use crate::replication::fetch_session::{INITIAL_EPOCH, next_epoch};
 
 /// A group ID and member ID.
 pub(crate) type SessionKey = (StrBytes, StrBytes);
@@ -39,17 +36,6 @@ pub(crate) struct ShareSessionCache {
     /// The last member that opened a session on each connection, and whether a session of that
     /// connection has been removed since (`SessionKeyAndState`).
     by_connection: SortedMap<ConnectionId, (SessionKey, bool)>,
-}
-
-/// Returns the epoch that follows `epoch` (`ShareRequestMetadata.nextEpoch`).
-pub(crate) const fn next_epoch(epoch: i32) -> i32 {
-    if epoch < 0 {
-        FINAL_EPOCH
-    } else if epoch == i32::MAX {
-        1
-    } else {
-        epoch + 1
-    }
 }
 
 #[cold]

@@ -1,6 +1,6 @@
 //! Encoding of metadata log batches.
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::{BufMut, BytesMut};
 use klamm_common::NodeId;
 use klamm_log::AppendError;
 use klamm_metadata::MetadataRecord;
@@ -49,16 +49,4 @@ fn put_voters(out: &mut BytesMut, voters: &[NodeId]) {
         out.put_i32(voter.0);
         out.put_u8(0);
     }
-}
-
-/// Concatenates log slices.
-pub(crate) fn join(slices: &[Bytes]) -> Bytes {
-    if let [only] = slices {
-        return only.clone();
-    }
-    let mut joined = BytesMut::with_capacity(slices.iter().map(Bytes::len).sum());
-    for slice in slices {
-        joined.extend_from_slice(slice);
-    }
-    joined.freeze()
 }

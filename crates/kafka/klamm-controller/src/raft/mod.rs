@@ -24,7 +24,7 @@ mod voter_updates;
 mod voters;
 
 pub(crate) use self::voter_changes::Requester;
-pub(crate) use batch::{MAX_RECORDS_PER_BATCH, join};
+pub(crate) use batch::MAX_RECORDS_PER_BATCH;
 pub(crate) use quorum_state::{ElectionState, QUORUM_STATE};
 pub(crate) use replication::FetchParams;
 pub(crate) use storage::storage_error;

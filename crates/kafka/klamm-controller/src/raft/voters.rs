@@ -7,10 +7,10 @@ use klamm_log::{FetchIsolation, LogError};
 use klamm_metadata::{QuorumImage, Voter};
 use klamm_sorted::DynSort as _;
 use klamm_wire::Uuid;
-use klamm_wire::record::batch::{BatchIter, RecordBatch};
+use klamm_wire::record::batch::{BatchIter, RecordBatch, concat_slices};
 
 use super::Raft;
-use super::batch::join;
+
 use super::quorum_state::State;
 use super::storage::LOAD_BYTES;
 
@@ -118,7 +118,7 @@ impl Raft {
     /// batch.
     fn apply_voter_records(&mut self, records: &[Bytes]) -> Result<Option<i64>, LogError> {
         let mut end = None;
-        for batch in BatchIter::new(join(records)) {
+        for batch in BatchIter::new(concat_slices(records)) {
             let batch = batch.map_err(|error| self.corrupt(&error))?;
             self.voter_sets.read(&batch).map_err(|error| self.corrupt(&error))?;
             end = Some(batch.header.next_offset());

@@ -321,3 +321,15 @@ impl Iterator for BatchIter {
         Some(batch)
     }
 }
+
+/// Concatenates log slices into one buffer.
+pub fn concat_slices(slices: &[Bytes]) -> Bytes {
+    if let [only] = slices {
+        return only.clone();
+    }
+    let mut joined = BytesMut::with_capacity(slices.iter().map(Bytes::len).sum());
+    for slice in slices {
+        joined.extend_from_slice(slice);
+    }
+    joined.freeze()
+}

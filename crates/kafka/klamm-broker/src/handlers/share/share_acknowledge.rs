@@ -9,9 +9,9 @@ use klamm_wire::messages::{ResponseKind, ShareAcknowledgeRequest, ShareAcknowled
 
 use super::{renews, session_key, validate_acknowledgements};
 use crate::components::BrokerComponents;
+use crate::replication::fetch_session::{FINAL_EPOCH, INITIAL_EPOCH};
 use crate::share::acknowledge::Acknowledgement;
 use crate::share::purgatory::RequestKind;
-use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH};
 
 /// Applies the acknowledgements, and responds once the share coordinator has persisted them.
 pub(crate) fn handle(

@@ -12,11 +12,12 @@ use klamm_wire::messages::{ResponseKind, ShareFetchRequest, ShareFetchResponse};
 
 use super::{check_readable, renews, session_key, validate_acknowledgements};
 use crate::components::BrokerComponents;
+use crate::replication::fetch_session::{FINAL_EPOCH, INITIAL_EPOCH};
 use crate::services::BrokerServices;
 use crate::share::acknowledge::Acknowledgement;
 use crate::share::config::isolation;
 use crate::share::purgatory::{Fetched, RequestKind, ShareFetch};
-use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH, TopicPartitionId};
+use crate::share::session::TopicPartitionId;
 
 /// `ShareAcquireMode.BATCH_OPTIMIZED`: acquire whole batches, even if that exceeds `MaxRecords`.
 const BATCH_OPTIMIZED: i8 = 0;

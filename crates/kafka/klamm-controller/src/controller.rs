@@ -21,7 +21,6 @@ use klamm_metadata::{
     MetadataRecord,
 };
 use klamm_sorted::SortedMap;
-use klamm_wire::messages::ResponseKind;
 use klamm_wire::throttle::{set_throttle_time, throttle_time};
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 
@@ -494,7 +493,7 @@ impl Controller {
         to: ReplyTo,
         records: &[MetadataRecord],
         cause: MetadataCause,
-        response: ResponseKind,
+        response: impl Into<Response>,
     ) {
         if let Err(error) = self.write(ctx, records, cause) {
             self.halt(ctx, &error.to_string());

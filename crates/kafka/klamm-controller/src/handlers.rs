@@ -36,13 +36,15 @@ mod update_raft_voter;
 
 use klamm_common::{Ctx, EventId, Incoming, Origin, Rejection, RequestContext, Timestamp};
 use klamm_log::LogError;
-use klamm_metadata::Authorizer;
 use klamm_metadata::handlers::illegal_sasl_state;
+use klamm_metadata::{Authorizer, MetadataRecord};
 use klamm_wire::api::api_of;
-use klamm_wire::{ErrorCode, Request};
+use klamm_wire::error_response::error_response;
+use klamm_wire::messages::ResponseKind;
+use klamm_wire::{ErrorCode, Request, Response};
 
 use crate::activation::not_controller_error;
-use crate::controller::Controller;
+use crate::controller::{Controller, check_size};
 use crate::raft::Requester;
 
 impl Controller {
@@ -158,6 +160,30 @@ fn state_reasons<'a>(
 ) {
     for rejection in rejections {
         ctx.reject(incoming.client_request(), rejection);
+    }
+}
+
+/// Returns the response of an operation that has planned `records`, and states the reasons for its
+/// errors. If the operation has failed as a whole, or needs too many records, discards the records
+/// and returns the API's error response.
+fn planned_response(
+    ctx: &mut Ctx<'_>,
+    incoming: &Incoming,
+    planned: Result<impl Into<ResponseKind>, Rejection>,
+    records: &mut Vec<MetadataRecord>,
+    rejections: &[Rejection],
+) -> Response {
+    match planned.and_then(|response| check_size(records).map(|()| response)) {
+        Ok(response) => {
+            state_reasons(ctx, incoming, rejections);
+            Response::from(response.into())
+        }
+        Err(rejection) => {
+            records.clear();
+            ctx.reject(incoming.client_request(), &rejection);
+            error_response(&incoming.request, incoming.api_version, &rejection)
+                .expect("every API that changes metadata has an error response")
+        }
     }
 }
 

@@ -13,7 +13,7 @@ mod reassignments;
 pub(crate) use alter_partition::alter_partition;
 pub(crate) use balance::balance_leaders;
 pub(crate) use create_partitions::create_partitions;
-pub(crate) use create_topics::{create_topic_error, create_topics};
+pub(crate) use create_topics::create_topics;
 pub(crate) use delete_topics::delete_topics;
 pub(crate) use directories::{assign_replicas_to_dirs, directories_cordoned, directories_offline};
 pub(crate) use elect_leaders::elect_leaders;

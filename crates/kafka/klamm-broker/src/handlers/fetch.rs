@@ -14,7 +14,7 @@ use klamm_common::{Ctx, NodeId, Rejection, RequestContext};
 use klamm_log::FetchIsolation;
 use klamm_metadata::AclOperation;
 use klamm_wire::messages::{FetchRequest, TopicName};
-use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, FetchTopic, Uuid};
+use klamm_wire::{ErrorCode, FetchResponse, Request, Uuid};
 
 use crate::components::BrokerComponents;
 use crate::quota::has_fetch_quota;
@@ -34,7 +34,10 @@ pub(crate) fn handle(
     request: FetchRequest,
 ) {
     if !matches!(request.isolation_level, 0 | 1) {
-        return reject_isolation_level(ctx, &rc, &request);
+        let reason =
+            format!("the isolation level is {}, and only 0 and 1 are valid", request.isolation_level);
+        let rejection = Rejection::new(ErrorCode::UnknownServerError, reason);
+        return ctx.reply_with_error(&rc, &Request::Fetch(request), &rejection);
     }
     let params = params(&broker.services, &rc, &request);
     let scope = match scope(broker, ctx, rc.api_version, &request) {
@@ -184,26 +187,4 @@ fn requested_partitions(
             (partition_ref(api_version, &topic.topic, topic.topic_id, partition.partition), fetch)
         })
     })
-}
-
-/// Sends Kafka's error response for an invalid isolation level (`FetchRequest.getErrorResponse`).
-fn reject_isolation_level(ctx: &mut Ctx<'_>, rc: &RequestContext, request: &FetchRequest) {
-    let reason = format!("the isolation level is {}, and only 0 and 1 are valid", request.isolation_level);
-    let error_code = ctx.reject(rc.reply_to, &Rejection::new(ErrorCode::UnknownServerError, reason));
-    let topics = request.topics.iter().filter(|_| rc.api_version < 13).map(|topic| FetchTopic {
-        topic: topic.topic.0.clone(),
-        topic_id: topic.topic_id,
-        partitions: topic
-            .partitions
-            .iter()
-            .map(|partition| FetchPartition {
-                aborted_transactions: Some(Vec::new()),
-                ..FetchPartition::error(partition.partition, error_code)
-            })
-            .collect(),
-    });
-    let session_id = request.session_id;
-    let response =
-        FetchResponse { error_code, session_id, topics: topics.collect(), ..FetchResponse::default() };
-    ctx.reply(rc.reply_to, response);
 }

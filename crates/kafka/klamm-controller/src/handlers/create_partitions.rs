@@ -3,12 +3,11 @@
 use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, Incoming};
 use klamm_metadata::Authorizer;
-use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
-use klamm_wire::messages::create_partitions_response::CreatePartitionsTopicResult;
-use klamm_wire::messages::{CreatePartitionsRequest, CreatePartitionsResponse, ResponseKind};
+use klamm_wire::messages::CreatePartitionsRequest;
+use klamm_wire::throttle::set_throttle_time;
 
-use super::state_reasons;
-use crate::controller::{Controller, check_size};
+use super::planned_response;
+use crate::controller::Controller;
 use crate::replication_control;
 
 /// The first version that supports `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
@@ -34,26 +33,10 @@ pub(super) fn handle(
         &mut records,
         &mut rejections,
     );
-    let planned = planned.and_then(|response| check_size(&records).map(|()| response));
-    if let Err(error) = &planned {
-        rejections = vec![error.clone()];
-    }
-    state_reasons(ctx, incoming, &rejections);
-    let mut response = planned.unwrap_or_else(|error| {
-        records.clear();
-        let reject = |topic: &CreatePartitionsTopic| {
-            CreatePartitionsTopicResult::default()
-                .with_name(topic.name.clone())
-                .with_error_code(error.code.code())
-                .with_error_message(error.message())
-        };
-        let results = request.topics.iter().map(reject).collect();
-        CreatePartitionsResponse::default().with_results(results)
-    });
-    response.throttle_time_ms = quota.throttle_ms();
+    let mut response = planned_response(ctx, incoming, planned, &mut records, &rejections);
+    set_throttle_time(&mut response, quota.throttle_ms());
     if request.validate_only {
         records.clear();
     }
-    let response = ResponseKind::CreatePartitions(response);
     controller.commit(ctx, incoming.reply_to, &records, MetadataCause::PartitionsAdded, response);
 }

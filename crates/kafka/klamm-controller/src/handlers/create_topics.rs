@@ -3,12 +3,12 @@
 use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, Incoming};
 use klamm_metadata::Authorizer;
-use klamm_wire::messages::create_topics_response::CreatableTopicResult;
-use klamm_wire::messages::{CreateTopicsRequest, CreateTopicsResponse, ResponseKind};
+use klamm_wire::messages::CreateTopicsRequest;
+use klamm_wire::throttle::set_throttle_time;
 
-use super::state_reasons;
-use crate::controller::{Controller, check_size};
-use crate::replication_control::{self, create_topic_error};
+use super::planned_response;
+use crate::controller::Controller;
+use crate::replication_control;
 
 /// The first version that supports `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
 const STRICT_QUOTA_SINCE: i16 = 6;
@@ -32,27 +32,11 @@ pub(super) fn handle(
         &mut quota,
         &mut records,
         &mut rejections,
-    )
-    .and_then(|response| check_size(&records).map(|()| response));
-    if let Err(error) = &created {
-        rejections = vec![error.clone()];
-    }
-    state_reasons(ctx, incoming, &rejections);
-    let mut response = created.unwrap_or_else(|error| {
-        records.clear();
-        let failed: Vec<CreatableTopicResult> =
-            request.topics.iter().map(|topic| create_topic_error(&topic.name.0, &error)).collect();
-        CreateTopicsResponse::default().with_topics(failed)
-    });
-    response.throttle_time_ms = quota.throttle_ms();
+    );
+    let mut response = planned_response(ctx, incoming, created, &mut records, &rejections);
+    set_throttle_time(&mut response, quota.throttle_ms());
     if request.validate_only {
         records.clear();
     }
-    controller.commit(
-        ctx,
-        incoming.reply_to,
-        &records,
-        MetadataCause::TopicCreated,
-        ResponseKind::CreateTopics(response),
-    );
+    controller.commit(ctx, incoming.reply_to, &records, MetadataCause::TopicCreated, response);
 }

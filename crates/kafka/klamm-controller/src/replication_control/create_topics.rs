@@ -113,7 +113,7 @@ fn check_total_partitions(state: &ClusterState, topics: &[&CreatableTopic]) -> R
 }
 
 /// Builds the result for a topic that was not created.
-pub(crate) fn create_topic_error(name: &StrBytes, error: &Rejection) -> CreatableTopicResult {
+fn create_topic_error(name: &StrBytes, error: &Rejection) -> CreatableTopicResult {
     // -1 and an empty config list are the schema's values for a topic that was not created.
     CreatableTopicResult::default()
         .with_name(name.clone().into())

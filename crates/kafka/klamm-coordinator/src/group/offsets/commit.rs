@@ -33,6 +33,20 @@ use crate::reason::duration;
 /// The maximum number of tombstones per batch, which keeps batches below `max.message.bytes`.
 const TOMBSTONES_PER_BATCH: usize = 2_000;
 
+/// The parts of an OffsetCommit or TxnOffsetCommit request that a consumer group or a streams group
+/// validates.
+pub(crate) struct MemberCommit<'a, P> {
+    pub(crate) member_id: &'a StrBytes,
+    pub(crate) epoch: i32,
+    /// The version of an OffsetCommit request, or `None` for a transactional commit.
+    pub(crate) version: Option<i16>,
+    /// The partitions whose metadata is not too large.
+    pub(crate) partitions: P,
+}
+
+/// A topic's name and id, and a partition index.
+pub(crate) type CommittedPartition<'a> = (&'a StrBytes, Uuid, i32);
+
 impl Shard {
     /// Handles an OffsetCommit from a member or an admin client. `rejected` holds the results for
     /// topics that do not exist.
@@ -111,18 +125,23 @@ impl Shard {
                 _ => Err(rejections::group_not_found(id).with_code(ErrorCode::IllegalGeneration)),
             };
         };
+        let max = env.config.metadata_max_size;
+        let partitions = request.topics.iter().flat_map(|topic| {
+            let partitions = topic.partitions.iter();
+            partitions
+                .filter(|partition| !exceeds_length(partition.committed_metadata.as_ref(), max))
+                .map(|partition| (&topic.name.0, topic.topic_id, partition.partition_index))
+        });
+        let commit = MemberCommit {
+            member_id: &request.member_id,
+            epoch: generation,
+            version: Some(rc.api_version),
+            partitions,
+        };
         let group = match group {
             Group::Classic(group) => group,
-            Group::Consumer(group) => {
-                let max = env.config.metadata_max_size;
-                let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
-                return group.validate_offset_commit(request, rc.api_version, env.config.release, fits);
-            }
-            Group::Streams(group) => {
-                let max = env.config.metadata_max_size;
-                let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
-                return group.validate_offset_commit(request, rc.api_version, fits);
-            }
+            Group::Consumer(group) => return group.validate_offset_commit(commit, env.config.release),
+            Group::Streams(group) => return group.validate_offset_commit(commit),
             // A share group stores its offsets at the share coordinator.
             Group::Share(_) => return Err(rejections::share_group_has_no_commits(id)),
         };

@@ -11,9 +11,9 @@ use klamm_wire::messages::txn_offset_commit_response::{
 };
 use klamm_wire::messages::{ResponseKind, TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 use klamm_wire::record::control::EndTxnMarker;
-use klamm_wire::{ApiKey, ErrorCode, RecordBatch, StrBytes, Uuid};
+use klamm_wire::{ApiKey, ErrorCode, RecordBatch, Uuid};
 
-use super::commit::{exceeds_length, validate_metadata};
+use super::commit::{MemberCommit, exceeds_length, validate_metadata};
 use super::store::OffsetAndMetadata;
 use crate::group::classic::group::ClassicGroup;
 use crate::group::classic::state::ClassicState;
@@ -166,21 +166,27 @@ impl Shard {
             rejection.with_code(code)
         };
         let id = &request.group_id.0;
+        let epoch = request.generation_id_or_member_epoch;
+        let max = env.config.metadata_max_size;
+        let partitions = request.topics.iter().flat_map(|topic| {
+            let partitions = topic.partitions.iter();
+            partitions
+                .filter(|partition| !exceeds_length(partition.committed_metadata.as_ref(), max))
+                .map(|partition| (&topic.name.0, topic.topic_id, partition.partition_index))
+        });
+        let commit = MemberCommit { member_id: &request.member_id, epoch, version: None, partitions };
+        // Older request versions have no fields for the member.
+        let has_no_member =
+            epoch == -1 && request.member_id.is_empty() && request.group_instance_id.is_none();
         match self.groups.group(id) {
             Some(Group::Classic(group)) => group.validate_txn_offset_commit(request),
+            Some(Group::Consumer(_) | Group::Streams(_)) if has_no_member => Ok(()),
             Some(Group::Consumer(group)) => {
-                let max = env.config.metadata_max_size;
-                let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
-                let valid = group.validate_txn_offset_commit(request, env.config.release, fits);
-                valid.map_err(to_legacy_error)
+                group.validate_offset_commit(commit, env.config.release).map_err(to_legacy_error)
             }
-            Some(Group::Streams(group)) => {
-                let max = env.config.metadata_max_size;
-                let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
-                group.validate_txn_offset_commit(request, fits).map_err(to_legacy_error)
-            }
+            Some(Group::Streams(group)) => group.validate_offset_commit(commit).map_err(to_legacy_error),
             Some(Group::Share(_)) => Err(rejections::share_group_has_no_commits(id)),
-            None if request.generation_id_or_member_epoch < 0 => Ok(()),
+            None if epoch < 0 => Ok(()),
             None => Err(to_legacy_error(rejections::group_not_found(id))),
         }
     }

@@ -2,31 +2,32 @@
 //! `ConsumerGroup.validateOffsetCommit`, `validateOffsetFetch`).
 
 use klamm_common::Rejection;
-use klamm_wire::messages::{OffsetCommitRequest, TxnOffsetCommitRequest};
-use klamm_wire::{ErrorCode, KafkaVersion, StrBytes, Uuid};
+
+use klamm_wire::{ErrorCode, KafkaVersion, StrBytes};
 
 use super::group::ConsumerGroup;
 use super::member::ConsumerMember;
+use crate::group::offsets::commit::{CommittedPartition, MemberCommit};
 use crate::group::rejections;
 
 impl ConsumerGroup {
     /// Validates an offset commit. Since 4.3 a member may commit with an older epoch, for
     /// partitions that it already owned at that epoch (KIP-1251). Before 4.3 it must send its
     /// current epoch.
-    pub(crate) fn validate_offset_commit(
+    pub(crate) fn validate_offset_commit<'a>(
         &self,
-        request: &OffsetCommitRequest,
-        version: i16,
+        commit: MemberCommit<'a, impl Iterator<Item = CommittedPartition<'a>>>,
         release: KafkaVersion,
-        metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
     ) -> Result<(), Rejection> {
-        let epoch = request.generation_id_or_member_epoch;
+        let epoch = commit.epoch;
         // An admin client, or a consumer with manual assignment.
         if epoch < 0 && self.is_empty() {
             return Ok(());
         }
-        let member = self.require_member(&request.member_id)?;
-        if !member.is_classic() && version < 9 {
+        let member = self.require_member(commit.member_id)?;
+        if !member.is_classic()
+            && let Some(version @ ..9) = commit.version
+        {
             return Err(rejections::commit_version_too_old(self.id(), &member.id, version));
         }
         if epoch == member.epoch {
@@ -35,72 +36,15 @@ impl ConsumerGroup {
         if epoch > member.epoch || release < KafkaVersion::V4_3 {
             return Err(self.stale_epoch(member, epoch));
         }
-        for topic in &request.topics {
-            for partition in &topic.partitions {
-                if metadata_fits(partition.committed_metadata.as_ref()) {
-                    self.validate_partition(
-                        member,
-                        epoch,
-                        (&topic.name, topic.topic_id),
-                        partition.partition_index,
-                    )?;
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Like [`Self::validate_offset_commit`], for a transactional commit. The member id is
-    /// optional, because older request versions have no such field.
-    pub(crate) fn validate_txn_offset_commit(
-        &self,
-        request: &TxnOffsetCommitRequest,
-        release: KafkaVersion,
-        metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
-    ) -> Result<(), Rejection> {
-        let epoch = request.generation_id_or_member_epoch;
-        let has_no_member = request.member_id.is_empty() && request.group_instance_id.is_none();
-        if (epoch < 0 && self.is_empty()) || (epoch == -1 && has_no_member) {
-            return Ok(());
-        }
-        let member = self.require_member(&request.member_id)?;
-        if epoch == member.epoch {
-            return Ok(());
-        }
-        if epoch > member.epoch || release < KafkaVersion::V4_3 {
-            return Err(self.stale_epoch(member, epoch));
-        }
-        for topic in &request.topics {
-            for partition in &topic.partitions {
-                if metadata_fits(partition.committed_metadata.as_ref()) {
-                    self.validate_partition(
-                        member,
-                        epoch,
-                        (&topic.name, topic.topic_id),
-                        partition.partition_index,
-                    )?;
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn validate_partition(
-        &self,
-        member: &ConsumerMember,
-        epoch: i32,
-        (name, topic): (&StrBytes, Uuid),
-        partition: i32,
-    ) -> Result<(), Rejection> {
-        match member.assignment_epoch(&topic, partition) {
-            Some(assigned) if epoch >= assigned => Ok(()),
-            Some(_) | None => {
+        for (topic, topic_id, partition) in commit.partitions {
+            if member.assignment_epoch(&topic_id, partition).is_none_or(|assigned| epoch < assigned) {
                 let epochs = (epoch, member.epoch);
                 let rejection =
-                    rejections::not_owned_in_epoch(self.id(), &member.id, epochs, (name, partition));
-                Err(rejection.with_code(stale_epoch_error(member)))
+                    rejections::not_owned_in_epoch(self.id(), &member.id, epochs, (topic, partition));
+                return Err(rejection.with_code(stale_epoch_error(member)));
             }
         }
+        Ok(())
     }
 
     fn stale_epoch(&self, member: &ConsumerMember, epoch: i32) -> Rejection {

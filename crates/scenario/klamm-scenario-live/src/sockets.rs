@@ -1,7 +1,7 @@
 //! Non-blocking requests over real sockets: each is sent immediately, and its response is collected
 //! later.
 
-use std::io::{ErrorKind, Read as _, Write as _};
+use std::io::ErrorKind;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 

@@ -86,7 +86,8 @@ impl ConnectionError {
 #[derive(Debug)]
 pub struct Channel {
     address: String,
-    stream: Stream,
+    stream: Box<dyn Stream>,
+    is_tls: bool,
     timeouts: Timeouts,
     /// Whether any response has been received.
     has_response: bool,
@@ -128,18 +129,16 @@ impl Channel {
         timeouts: Timeouts,
     ) -> Result<Self, ConnectionError> {
         let socket = connect(address, timeouts.connect)?;
-        let stream = match &security.tls {
+        let stream: Box<dyn Stream> = match &security.tls {
             Some(tls) => {
                 let deadline = Instant::now() + timeouts.connect;
                 let handshake = tls.connect(address, socket, deadline);
-                Stream::Tls(
-                    handshake
-                        .map_err(|reason| ConnectionError::Tls { address: address.to_owned(), reason })?,
-                )
+                handshake.map_err(|reason| ConnectionError::Tls { address: address.to_owned(), reason })?
             }
-            None => Stream::Plain(socket),
+            None => Box::new(socket),
         };
-        Ok(Self { address: address.to_owned(), stream, timeouts, has_response: false, session: None })
+        let is_tls = security.tls.is_some();
+        Ok(Self { address: address.to_owned(), stream, is_tls, timeouts, has_response: false, session: None })
     }
 
     /// Diagnoses why a broker closed a connection instead of responding, by probing it for its SASL
@@ -215,11 +214,11 @@ impl Channel {
     }
 
     /// Returns the underlying stream, for callers that read responses themselves.
-    pub const fn stream(&mut self) -> &mut Stream {
-        &mut self.stream
+    pub fn stream(&mut self) -> &mut dyn Stream {
+        &mut *self.stream
     }
 
-    pub const fn socket(&self) -> &TcpStream {
+    pub fn socket(&self) -> &TcpStream {
         self.stream.socket()
     }
 
@@ -249,17 +248,14 @@ impl Channel {
         let written = self.stream.write_all(frame).and_then(|()| self.stream.flush());
         let mut size = [0; 4];
         let read = self.read(&mut size, deadline);
-        if matches!(
-            (&read, &self.stream, self.has_response),
-            (Err(ConnectionError::Closed), Stream::Tls(_), false)
-        ) {
+        if self.is_tls && !self.has_response && matches!(read, Err(ConnectionError::Closed)) {
             // With TLS 1.3, a missing client certificate is reported only now, if at all.
             let reason = "the broker closed the connection right after the handshake. It may require a client \
                  certificate: set ssl.keystore.location";
             return Err(ConnectionError::Tls { address: self.address.clone(), reason: reason.to_owned() });
         }
         self.has_response |= read.is_ok();
-        if size[..2] == TLS_ALERT && matches!(self.stream, Stream::Plain(_)) {
+        if size[..2] == TLS_ALERT && !self.is_tls {
             return Err(ConnectionError::TlsRequired);
         }
         if written.is_err() && !matches!(read, Err(ConnectionError::Tls { .. })) {
@@ -294,7 +290,7 @@ impl Channel {
                 Err(error) if error.kind() == ErrorKind::ConnectionReset => {
                     return Err(ConnectionError::Closed);
                 }
-                Err(error) if matches!(self.stream, Stream::Tls(_)) => {
+                Err(error) if self.is_tls => {
                     let (address, reason) =
                         (self.address.clone(), explain_io(&error, Peer::Broker, &self.address));
                     return Err(ConnectionError::Tls { address, reason });

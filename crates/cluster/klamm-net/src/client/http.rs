@@ -62,11 +62,9 @@ async fn exchange(
     limit: usize,
 ) -> Result<(StatusCode, Bytes), HttpError> {
     let socket = TcpStream::connect(address).await.map_err(HttpError::other)?;
-    let stream = match tls {
-        Some(tls) => {
-            AsyncStream::Tls(tls.connect_async(peer, address, socket).await.map_err(HttpError::Handshake)?)
-        }
-        None => AsyncStream::Plain(socket),
+    let stream: Box<dyn AsyncStream> = match tls {
+        Some(tls) => tls.connect_async(peer, address, socket).await.map_err(HttpError::Handshake)?,
+        None => Box::new(socket),
     };
     exchange_http(stream, request, limit).await.map_err(HttpError::Other)
 }

@@ -33,4 +33,4 @@ pub use sasl_client::{SaslClientAuthenticator, SaslStep};
 pub use schema_registry::{SchemaRegistryClient, SchemaRegistryError};
 pub use security_config::{ClientSecurityConfig, SecurityConfigError};
 pub use socket::{Stream, Timeouts, bootstrap_addresses};
-pub use tls::{AsyncTlsStream, Tls, TlsStream};
+pub use tls::Tls;

@@ -1,12 +1,12 @@
 //! Name resolution and blocking TCP connections, with timeouts.
 
-use std::io::{self, ErrorKind, Read, Write};
+use std::fmt::Debug;
+use std::io::{ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs as _};
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
 use crate::client::ConnectionError;
-use crate::client::tls::TlsStream;
 
 /// Timeouts for a broker connection.
 #[derive(Debug, Clone, Copy)]
@@ -26,43 +26,13 @@ impl Default for Timeouts {
 }
 
 /// A blocking TCP stream, with or without TLS.
-#[derive(Debug)]
-pub enum Stream {
-    Plain(TcpStream),
-    Tls(TlsStream),
+pub trait Stream: Read + Write + Debug + Send + Sync {
+    fn socket(&self) -> &TcpStream;
 }
 
-impl Stream {
-    pub const fn socket(&self) -> &TcpStream {
-        match self {
-            Self::Plain(socket) => socket,
-            Self::Tls(stream) => stream.socket(),
-        }
-    }
-}
-
-impl Read for Stream {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        match self {
-            Self::Plain(socket) => socket.read(buffer),
-            Self::Tls(stream) => stream.read(buffer),
-        }
-    }
-}
-
-impl Write for Stream {
-    fn write(&mut self, buffer: &[u8]) -> io::Result<usize> {
-        match self {
-            Self::Plain(socket) => socket.write(buffer),
-            Self::Tls(stream) => stream.write(buffer),
-        }
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        match self {
-            Self::Plain(socket) => socket.flush(),
-            Self::Tls(stream) => stream.flush(),
-        }
+impl Stream for TcpStream {
+    fn socket(&self) -> &TcpStream {
+        self
     }
 }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Instant;
 
+use crate::client::{AsyncStream, Stream};
 use crate::tls::rustls::pki_types::ServerName;
 use crate::tls::rustls::{
     AlertDescription, CertificateError, ClientConfig, ClientConnection, Error, StreamOwned,
@@ -24,11 +25,11 @@ pub struct Tls(Arc<ClientConfig>);
 
 /// An async TLS connection.
 #[derive(Debug)]
-pub struct AsyncTlsStream(Box<tokio_rustls::client::TlsStream<tokio::net::TcpStream>>);
+struct AsyncTlsStream(tokio_rustls::client::TlsStream<tokio::net::TcpStream>);
 
 /// A blocking TLS connection.
 #[derive(Debug)]
-pub struct TlsStream(Box<StreamOwned<ClientConnection, TcpStream>>);
+struct TlsStream(StreamOwned<ClientConnection, TcpStream>);
 
 /// Pairs of a librdkafka key and the equivalent Kafka key.
 const ALIASES: [(&str, &str); 4] = [
@@ -60,7 +61,7 @@ impl Tls {
         address: &str,
         mut socket: TcpStream,
         deadline: Instant,
-    ) -> Result<TlsStream, String> {
+    ) -> Result<Box<dyn Stream>, String> {
         let name = server_name(address)?;
         let tls = ClientConnection::new(self.0.clone(), name);
         let mut tls = tls.map_err(|error| explain(&error, Peer::Broker, host(address)))?;
@@ -71,7 +72,7 @@ impl Tls {
                 return Err(explain_io(&error, Peer::Broker, address));
             }
         }
-        Ok(TlsStream(Box::new(StreamOwned::new(tls, socket))))
+        Ok(Box::new(TlsStream(StreamOwned::new(tls, socket))))
     }
 
     /// The async counterpart of `connect`. The caller applies the timeout.
@@ -80,10 +81,10 @@ impl Tls {
         peer: Peer,
         address: &str,
         socket: tokio::net::TcpStream,
-    ) -> Result<AsyncTlsStream, String> {
+    ) -> Result<Box<dyn AsyncStream>, String> {
         let connector = tokio_rustls::TlsConnector::from(self.0.clone());
         match connector.connect(server_name(address)?, socket).await {
-            Ok(stream) => Ok(AsyncTlsStream(Box::new(stream))),
+            Ok(stream) => Ok(Box::new(AsyncTlsStream(stream))),
             Err(error) => Err(explain_io(&error, peer, address)),
         }
     }
@@ -112,8 +113,8 @@ fn handshake_step(tls: &mut ClientConnection, socket: &mut TcpStream, deadline: 
     tls.process_new_packets().map(drop).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))
 }
 
-impl TlsStream {
-    pub(crate) const fn socket(&self) -> &TcpStream {
+impl Stream for TlsStream {
+    fn socket(&self) -> &TcpStream {
         &self.0.sock
     }
 }
@@ -138,8 +139,8 @@ impl Write for TlsStream {
     }
 }
 
-impl AsyncTlsStream {
-    pub(crate) fn socket(&self) -> &tokio::net::TcpStream {
+impl AsyncStream for AsyncTlsStream {
+    fn socket(&self) -> &tokio::net::TcpStream {
         self.0.get_ref().0
     }
 }

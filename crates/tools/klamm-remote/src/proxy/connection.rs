@@ -110,7 +110,7 @@ struct Connection {
     client: FrameReader,
     /// The sender of the outbox, until the connection ends.
     responses: Option<mpsc::Sender<Outgoing>>,
-    broker: FrameReader<AsyncStream>,
+    broker: FrameReader<Box<dyn AsyncStream>>,
     /// The number of upcoming frames that are raw SASL tokens instead of requests.
     pending_tokens: u8,
 }

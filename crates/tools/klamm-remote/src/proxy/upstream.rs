@@ -28,11 +28,14 @@ const DISCOVERY_VERSION: i16 = 1;
 const TOPIC_ID_VERSION: i16 = 12;
 
 /// Connects to `host:port`, with TLS if it is configured.
-pub(crate) async fn connect(address: &str, security: &ClientSecurityConfig) -> Result<AsyncStream, String> {
+pub(crate) async fn connect(
+    address: &str,
+    security: &ClientSecurityConfig,
+) -> Result<Box<dyn AsyncStream>, String> {
     let connected = async {
         let socket = TcpStream::connect(address).await.map_err(|error| error.to_string())?;
         socket.set_nodelay(true).map_err(|error| error.to_string())?;
-        AsyncStream::connect(address, socket, security).await
+        security.handshake(address, socket).await
     };
     match timeout(TIMEOUT, connected).await {
         Ok(connected) => connected,
@@ -41,7 +44,7 @@ pub(crate) async fn connect(address: &str, security: &ClientSecurityConfig) -> R
 }
 
 /// A connection for the proxy's own requests.
-struct UpstreamConnection(FrameReader<AsyncStream>);
+struct UpstreamConnection(FrameReader<Box<dyn AsyncStream>>);
 
 impl UpstreamConnection {
     /// Connects, and authenticates if SASL is configured.

@@ -1,11 +1,11 @@
 //! Encoding and decoding of scripted clients and their operations.
 
-use klamm_sim_client::TransactionalSpec;
 use klamm_sim_client::sasl::{Credentials, Mechanism};
 use klamm_sim_client::scripted::{
     AdminSpec, Assignor, ClientOp, ClientSettings, CommittedOffset, ConsumerOp, GroupProtocol, GroupSettings,
     NewRecord, OffsetReset, RequestOp, ScriptedConsumerSpec, ScriptedProducerSpec, SeekTo, SendOp, Target,
 };
+use klamm_sim_client::{ConsumerSpec, ProducerSpec, TransactionalSpec, WatcherSpec};
 use klamm_wire::{Api, ApiKey, KafkaVersion, Request};
 
 use super::codec::{Decoded, Decoder, Encoder, invalid};
@@ -55,6 +55,9 @@ fields! {
     }
     CommittedOffset { offset, leader_epoch }
     AdminSpec { client }
+    ProducerSpec { topic, acks, idempotent, records, batch, interval, in_flight }
+    ConsumerSpec { topic, max_wait_ms, read_committed }
+    WatcherSpec { topic, interval }
     TransactionalSpec {
         id, topic, reads, timeout, transactions, batches, batch, interval, aborts, rest, v2, hasty,
     }

@@ -3,8 +3,7 @@
 //!
 //! A [`Client`] is a state machine without sockets, clocks or threads. Its driver passes events to
 //! [`Client::step`], which returns the requests to send, the connections to close and the history
-//! entries. `klamm-world` drives clients over its simulated network; a [`StandaloneClient`] can be
-//! driven against any broker.
+//! entries. `klamm-world` drives clients over its simulated network.
 //!
 //! Load clients run one workload for their whole lifetime and keep a report. [`scripted`] clients
 //! run the operations that they are given and record them in a history. Both are built on
@@ -18,7 +17,6 @@ mod load;
 pub mod rules;
 pub mod sasl;
 pub mod scripted;
-mod standalone;
 
 pub use address::{ClientId, is_client, node_of, owner};
 pub use client::{Client, ClientEvent, ClientSpec};
@@ -28,4 +26,3 @@ pub use load::{
     SeenRecord, TransactionOutcome, TransactionalReport, TransactionalSpec, WatcherSpec, read_key,
 };
 pub use rules::AbortedTxnFilter;
-pub use standalone::{ClientInput, ClientOutput, StandaloneClient};

@@ -77,9 +77,8 @@ pub use klamm_sim_client::sasl;
 #[doc(inline)]
 pub use klamm_sim_client::scripted;
 pub use klamm_sim_client::{
-    Acknowledged, ClientId, ClientInput, ClientOutput, ClientSpec, ConsumerReport, ConsumerSpec,
-    ProducerReport, ProducerSpec, SeenRecord, StandaloneClient, TransactionOutcome, TransactionalReport,
-    TransactionalSpec, WatcherSpec,
+    Acknowledged, ClientId, ClientSpec, ConsumerReport, ConsumerSpec, ProducerReport, ProducerSpec,
+    SeenRecord, TransactionOutcome, TransactionalReport, TransactionalSpec, WatcherSpec,
 };
 pub use livelock::Livelock;
 pub use metrics::{

@@ -6,6 +6,7 @@
 pub mod addresses;
 pub mod api;
 mod api_error;
+pub mod consumer_protocol;
 pub mod error_response;
 pub mod fetch_response;
 pub mod frame;

@@ -4,6 +4,7 @@
 //! reserved for the counts that they contain.
 
 use bytes::Buf as _;
+use klamm_wire::consumer_protocol::{array, string};
 
 /// The protocol type of groups whose members are consumers. Other groups, such as those of Kafka
 /// Connect and Schema Registry, have their own formats.
@@ -26,21 +27,10 @@ pub fn subscribed_topics(mut bytes: &[u8]) -> Option<Vec<String>> {
     array(&mut bytes, topic)
 }
 
-fn array<T>(bytes: &mut &[u8], element: impl Fn(&mut &[u8]) -> Option<T>) -> Option<Vec<T>> {
-    let mut elements = Vec::new();
-    for _ in 0..u32::try_from(bytes.try_get_i32().ok()?).ok()? {
-        elements.push(element(bytes)?);
-    }
-    Some(elements)
-}
-
 fn topic(bytes: &mut &[u8]) -> Option<String> {
     /// The maximum length of a topic name. Callers copy the name for each partition.
     const MAX_LEN: usize = 249;
-    let len = usize::from(bytes.try_get_u16().ok()?);
-    let (name, rest) = bytes.split_at_checked(len).filter(|_| len <= MAX_LEN)?;
-    *bytes = rest;
-    str::from_utf8(name).ok().map(str::to_owned)
+    string(bytes).filter(|name| name.len() <= MAX_LEN).map(|name| name.to_string())
 }
 
 #[cfg(test)]

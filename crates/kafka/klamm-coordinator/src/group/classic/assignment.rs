@@ -3,6 +3,7 @@
 use bytes::{Buf as _, Bytes};
 use klamm_common::TopicPartition;
 use klamm_wire::StrBytes;
+use klamm_wire::consumer_protocol::{array, skip_user_data, string};
 
 /// Returns the partitions in a classic consumer's assignment (`ConsumerProtocolAssignment`, whose
 /// layout is the same in every version). Returns an empty list if the bytes are not an assignment.
@@ -32,27 +33,14 @@ pub fn subscription_topics(bytes: &mut Bytes) -> Option<Vec<StrBytes>> {
     if version < 0 {
         return None;
     }
-    let count = usize::try_from(bytes.try_get_i32().ok()?).ok()?;
-    let mut topics = Vec::new();
-    for _ in 0..count {
-        let length = usize::try_from(bytes.try_get_i16().ok()?).ok()?;
-        if bytes.remaining() < length {
-            return None;
-        }
-        topics.push(StrBytes::from_utf8(bytes.split_to(length)).ok()?);
-    }
-    let user_data = usize::try_from(bytes.try_get_i32().ok()?).unwrap_or(0);
-    if bytes.remaining() < user_data {
-        return None;
-    }
-    bytes.advance(user_data);
+    let topics = array(bytes, string)?;
+    skip_user_data(bytes)?;
     Some(topics)
 }
 
 fn read(mut rest: Bytes, partitions: &mut Vec<TopicPartition>) -> Option<()> {
     for _ in 0..rest.try_get_i32().ok()? {
-        let length = usize::try_from(rest.try_get_i16().ok()?).ok().filter(|length| *length <= rest.len())?;
-        let topic = StrBytes::try_from(rest.split_to(length)).ok()?;
+        let topic = string(&mut rest)?;
         for _ in 0..rest.try_get_i32().ok()? {
             partitions.push(TopicPartition::new(topic.clone(), rest.try_get_i32().ok()?));
         }

@@ -7,6 +7,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
+use klamm_wire::consumer_protocol::{put_length, put_string, put_topic_partitions, skip_user_data, string};
 
 const VERSION: i16 = 3;
 
@@ -23,7 +24,7 @@ impl Subscription {
     pub(super) fn encode(&self) -> Bytes {
         let mut out = BytesMut::new();
         out.put_i16(VERSION);
-        out.put_i32(len(self.topics.len()));
+        put_length(&mut out, self.topics.len());
         for topic in &self.topics {
             put_string(&mut out, topic);
         }
@@ -39,10 +40,10 @@ impl Subscription {
         let version = bytes.try_get_i16().ok()?;
         let mut topics = Vec::new();
         for _ in 0..bytes.try_get_i32().ok()? {
-            topics.push(take_string(&mut bytes)?);
+            topics.push(string(&mut bytes)?);
         }
         let mut subscription = Self { topics, owned: SortedSet::new(), generation: -1 };
-        skip_bytes(&mut bytes)?;
+        skip_user_data(&mut bytes)?;
         if version >= 1 {
             subscription.owned = take_partitions(&mut bytes)?;
         }
@@ -70,44 +71,18 @@ pub(super) fn decode_assignment(mut bytes: Bytes) -> Option<SortedSet<TopicParti
     take_partitions(&mut bytes)
 }
 
-fn len(len: usize) -> i32 {
-    i32::try_from(len).unwrap_or(i32::MAX)
-}
-
-fn put_string(out: &mut BytesMut, text: &StrBytes) {
-    out.put_i16(i16::try_from(text.len()).unwrap_or(i16::MAX));
-    out.put_slice(text.as_bytes());
-}
-
 fn put_partitions(out: &mut BytesMut, partitions: &SortedSet<TopicPartition>) {
-    let mut by_topic: SortedMap<&StrBytes, Vec<i32>> = SortedMap::new();
+    let mut by_topic: SortedMap<StrBytes, Vec<i32>> = SortedMap::new();
     for TopicPartition { topic, partition } in partitions {
-        by_topic.entry(topic).or_default().push(*partition);
+        by_topic.entry(topic.clone()).or_default().push(*partition);
     }
-    out.put_i32(len(by_topic.len()));
-    for (topic, partitions) in by_topic {
-        put_string(out, topic);
-        out.put_i32(len(partitions.len()));
-        for partition in partitions {
-            out.put_i32(partition);
-        }
-    }
-}
-
-fn take_string(bytes: &mut Bytes) -> Option<StrBytes> {
-    let len = usize::try_from(bytes.try_get_i16().ok()?).ok()?;
-    (len <= bytes.len()).then(|| StrBytes::from_utf8(bytes.split_to(len)).ok()).flatten()
-}
-
-fn skip_bytes(bytes: &mut Bytes) -> Option<()> {
-    let len = usize::try_from(bytes.try_get_i32().ok()?).unwrap_or(0);
-    (len <= bytes.len()).then(|| bytes.advance(len))
+    put_topic_partitions(out, &Vec::from_iter(by_topic));
 }
 
 fn take_partitions(bytes: &mut Bytes) -> Option<SortedSet<TopicPartition>> {
     let mut partitions = SortedSet::new();
     for _ in 0..bytes.try_get_i32().ok()? {
-        let topic = take_string(bytes)?;
+        let topic = string(bytes)?;
         for _ in 0..bytes.try_get_i32().ok()? {
             let partition = bytes.try_get_i32().ok()?;
             partitions.insert(TopicPartition { topic: topic.clone(), partition });

@@ -3,8 +3,9 @@
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use klamm_wire::StrBytes;
-
-use crate::owned::to_owned_str;
+use klamm_wire::consumer_protocol::{
+    array, nullable_string, put_topic_partitions, skip_user_data, string, topic_partitions,
+};
 
 /// The latest version of both schemas.
 const LATEST_VERSION: i16 = 3;
@@ -54,60 +55,11 @@ pub(super) fn assignment(mut bytes: Bytes) -> Option<Assignment> {
 /// Serializes an assignment for a consumer whose subscription has this version.
 pub(super) fn write_assignment(version: i16, partitions: &[(StrBytes, Vec<i32>)]) -> Bytes {
     let mut out = BytesMut::new();
-    let length = |length: usize| i32::try_from(length).unwrap_or(i32::MAX);
     out.put_i16(version.min(LATEST_VERSION));
-    out.put_i32(length(partitions.len()));
-    for (topic, partitions) in partitions {
-        out.put_i16(i16::try_from(topic.len()).unwrap_or(i16::MAX));
-        out.put_slice(topic.as_bytes());
-        out.put_i32(length(partitions.len()));
-        for partition in partitions {
-            out.put_i32(*partition);
-        }
-    }
+    put_topic_partitions(&mut out, partitions);
     // Null user data.
     out.put_i32(-1);
     out.freeze()
-}
-
-/// Parses an array. It does not preallocate, because the length is untrusted.
-fn array<T>(bytes: &mut Bytes, read: impl Fn(&mut Bytes) -> Option<T>) -> Option<Vec<T>> {
-    let count = usize::try_from(bytes.try_get_i32().ok()?).ok()?;
-    let mut elements = Vec::new();
-    for _ in 0..count {
-        elements.push(read(bytes)?);
-    }
-    Some(elements)
-}
-
-fn string(bytes: &mut Bytes) -> Option<StrBytes> {
-    nullable_string(bytes)?
-}
-
-/// Parses a nullable string. Returns `None` if it is malformed and `Some(None)` if it is null.
-fn nullable_string(bytes: &mut Bytes) -> Option<Option<StrBytes>> {
-    let length = bytes.try_get_i16().ok()?;
-    let Ok(length) = usize::try_from(length) else { return (length == -1).then_some(None) };
-    if bytes.remaining() < length {
-        return None;
-    }
-    StrBytes::from_utf8(bytes.split_to(length)).ok().map(|text| Some(to_owned_str(&text)))
-}
-
-fn topic_partitions(bytes: &mut Bytes) -> Option<(StrBytes, Vec<i32>)> {
-    let topic = string(bytes)?;
-    let partitions = array(bytes, |bytes| bytes.try_get_i32().ok())?;
-    Some((topic, partitions))
-}
-
-/// Skips the user data and returns its length.
-fn skip_user_data(bytes: &mut Bytes) -> Option<usize> {
-    let length = usize::try_from(bytes.try_get_i32().ok()?).unwrap_or(0);
-    if bytes.remaining() < length {
-        return None;
-    }
-    bytes.advance(length);
-    Some(length)
 }
 
 #[cfg(test)]

@@ -96,7 +96,9 @@ fn power_loss_discards_unflushed_data() {
         append(&mut log, disk, &["kept"]);
         log.flush(disk, NOW).unwrap();
         for job in disk.take_flush_jobs() {
-            manager.on_flushed(disk, &job.run(), &mut std::iter::once(&mut log), NOW);
+            let outcome = job.run();
+            disk.complete_flush(&outcome);
+            log.on_flushed(&outcome, NOW);
         }
         assert_eq!(log.recovery_point(), 1);
         manager.checkpoint_logs(disk, &mut std::iter::once(&log)).unwrap();

@@ -88,12 +88,6 @@ impl LeaderEpochCache {
         self.entries.first().copied()
     }
 
-    /// Returns the largest epoch below `epoch`.
-    pub fn previous_epoch(&self, epoch: i32) -> Option<i32> {
-        let at = self.entries.partition_point(|e| e.epoch < epoch);
-        at.checked_sub(1).map(|i| self.entries[i].epoch)
-    }
-
     /// Returns the end offset of `epoch` in a log that ends at `log_end_offset`. Returns `None`
     /// (`UNDEFINED_EPOCH`) if the epoch is negative or above all known epochs.
     pub fn end_offset_for(&self, epoch: i32, log_end_offset: i64) -> Option<EpochEndOffset> {

@@ -10,7 +10,7 @@ use rustc_hash::FxHasher;
 
 use crate::checkpoint::{self, Offsets, decode_uuid, encode_uuid};
 use crate::config::LogConfig;
-use crate::disk::{Disk, FlushOutcome};
+use crate::disk::Disk;
 use crate::error::LogError;
 use crate::log::{Log, LogLimits};
 use crate::names;
@@ -444,22 +444,6 @@ impl LogManager {
         let mut hasher = FxHasher::default();
         logs.for_each(|log| hash_checkpointed_state(log, &mut hasher));
         self.checkpointed == Some(hasher.finish())
-    }
-
-    /// Passes the outcome of an fsync to the disk and to the log that requested it.
-    pub fn on_flushed(
-        &mut self,
-        disk: &mut dyn Disk,
-        outcome: &FlushOutcome,
-        logs: &mut dyn Iterator<Item = &mut Log>,
-        now_ms: i64,
-    ) {
-        disk.complete_flush(outcome);
-        for log in logs {
-            if log.on_flushed(outcome, now_ms) {
-                break;
-            }
-        }
     }
 
     /// Writes `cleaner-offset-checkpoint` with the offset up to which each log is compacted. `logs`

@@ -166,11 +166,6 @@ impl History {
         self.entries.push_back(entry);
     }
 
-    /// Returns the maximum number of retained entries.
-    pub const fn capacity(&self) -> usize {
-        self.capacity
-    }
-
     /// Returns the number of entries ever recorded.
     pub const fn recorded(&self) -> u64 {
         self.recorded

@@ -45,7 +45,7 @@ mod topology;
 mod world;
 
 #[cfg(test)]
-mod probe;
+mod testing;
 
 pub use capture::{CapturedMessage, MessageSummary};
 pub use connection::InFlight;

@@ -35,7 +35,7 @@ pub(crate) enum Node {
     Controller(BoxedController),
     /// A scripted node for the world's own unit tests.
     #[cfg(test)]
-    Probe(crate::probe::Probe),
+    Probe(crate::testing::Probe),
 }
 
 // These two are inline, so that only the crates that fork or print a world compile them.

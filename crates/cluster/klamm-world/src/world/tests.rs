@@ -7,8 +7,8 @@ use klamm_wire::ApiKey;
 
 use super::*;
 use crate::input::ClientRequest;
-use crate::probe::{Behavior, probe_request};
 use crate::settings::{BrokerSpec, LinkSettings};
+use crate::testing::{Behavior, probe_request};
 use klamm_history::MAX_QUEUED;
 
 const CLIENT: ConnectionId = ConnectionId(1);

@@ -37,8 +37,7 @@ mod oauthbearer;
 mod older;
 mod principal_rules;
 mod properties;
-#[cfg(test)]
-mod reference;
+
 pub mod repair;
 mod security;
 pub mod share;
@@ -124,66 +123,6 @@ pub fn broker_keys() -> Vec<&'static ConfigKey> {
     keys
 }
 
-/// A default that differs from Kafka's.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct DifferentDefault {
-    /// The configuration key.
-    pub name: &'static str,
-    /// Kafka's default.
-    pub kafka: &'static str,
-    /// klamm's default.
-    pub klamm: &'static str,
-    /// The reason for the difference.
-    pub reason: &'static str,
-}
-
-/// All defaults that differ from Kafka's. `docs/reference/defaults.md` is generated from this
-/// table.
-pub static DIFFERENT_DEFAULTS: &[DifferentDefault] = &[
-    DifferentDefault {
-        name: "group.initial.rebalance.delay.ms",
-        kafka: "3000",
-        klamm: "0",
-        reason: "A three-second delay on each group's first rebalance would dominate a test's run time.",
-    },
-    DifferentDefault {
-        name: "group.streams.initial.rebalance.delay.ms",
-        kafka: "3000",
-        klamm: "0",
-        reason: "Same as above.",
-    },
-    DifferentDefault {
-        name: "log.dir",
-        kafka: "/tmp/kafka-logs",
-        klamm: "/logs",
-        reason: "The path is relative to each broker's own disk.",
-    },
-    DifferentDefault {
-        name: "offsets.topic.replication.factor",
-        kafka: "3",
-        klamm: "3, or the number of brokers if fewer",
-        reason: "Consumer groups work on a single broker without extra configuration.",
-    },
-    DifferentDefault {
-        name: "share.coordinator.state.topic.replication.factor",
-        kafka: "3",
-        klamm: "3, or the number of brokers if fewer",
-        reason: "Share groups work on a single broker without extra configuration.",
-    },
-    DifferentDefault {
-        name: "transaction.state.log.min.isr",
-        kafka: "2",
-        klamm: "2, or 1 with a single broker",
-        reason: "Transactions work on a single broker without extra configuration.",
-    },
-    DifferentDefault {
-        name: "transaction.state.log.replication.factor",
-        kafka: "3",
-        klamm: "3, or the number of brokers if fewer",
-        reason: "Transactions work on a single broker without extra configuration.",
-    },
-];
-
 /// Defaults of older Kafka releases, as (key, first release without this default, default). If a
 /// default changed twice, the oldest entry comes first.
 pub static OLDER_DEFAULTS: &[(&str, KafkaVersion, &str)] = &[
@@ -228,6 +167,8 @@ fn find(keys: &'static [ConfigKey], name: &str) -> Option<&'static ConfigKey> {
 
 #[cfg(test)]
 mod tests {
+    mod defaults_page;
+
     use super::*;
 
     #[test]
@@ -281,14 +222,6 @@ mod tests {
                 "{}",
                 key.name
             );
-        }
-    }
-
-    #[test]
-    fn different_defaults_name_known_keys() {
-        for different in DIFFERENT_DEFAULTS {
-            let key = broker_key(different.name).unwrap();
-            assert!(different.klamm.starts_with(key.default.unwrap()), "{}", different.name);
         }
     }
 

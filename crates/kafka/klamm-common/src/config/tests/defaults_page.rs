@@ -2,8 +2,68 @@
 
 use std::fmt::Write as _;
 
-use super::topic::NO_EFFECT;
-use super::{ConfigKey, DIFFERENT_DEFAULTS, Scope, TOPIC_KEYS, UNUSED_KEYS, broker_keys};
+use crate::config::topic::NO_EFFECT;
+use crate::config::{ConfigKey, Scope, TOPIC_KEYS, UNUSED_KEYS, broker_key, broker_keys};
+
+/// A default that differs from Kafka's.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct DifferentDefault {
+    /// The configuration key.
+    name: &'static str,
+    /// Kafka's default.
+    kafka: &'static str,
+    /// klamm's default.
+    klamm: &'static str,
+    /// The reason for the difference.
+    reason: &'static str,
+}
+
+/// All defaults that differ from Kafka's. `docs/reference/defaults.md` is generated from this
+/// table.
+static DIFFERENT_DEFAULTS: &[DifferentDefault] = &[
+    DifferentDefault {
+        name: "group.initial.rebalance.delay.ms",
+        kafka: "3000",
+        klamm: "0",
+        reason: "A three-second delay on each group's first rebalance would dominate a test's run time.",
+    },
+    DifferentDefault {
+        name: "group.streams.initial.rebalance.delay.ms",
+        kafka: "3000",
+        klamm: "0",
+        reason: "Same as above.",
+    },
+    DifferentDefault {
+        name: "log.dir",
+        kafka: "/tmp/kafka-logs",
+        klamm: "/logs",
+        reason: "The path is relative to each broker's own disk.",
+    },
+    DifferentDefault {
+        name: "offsets.topic.replication.factor",
+        kafka: "3",
+        klamm: "3, or the number of brokers if fewer",
+        reason: "Consumer groups work on a single broker without extra configuration.",
+    },
+    DifferentDefault {
+        name: "share.coordinator.state.topic.replication.factor",
+        kafka: "3",
+        klamm: "3, or the number of brokers if fewer",
+        reason: "Share groups work on a single broker without extra configuration.",
+    },
+    DifferentDefault {
+        name: "transaction.state.log.min.isr",
+        kafka: "2",
+        klamm: "2, or 1 with a single broker",
+        reason: "Transactions work on a single broker without extra configuration.",
+    },
+    DifferentDefault {
+        name: "transaction.state.log.replication.factor",
+        kafka: "3",
+        klamm: "3, or the number of brokers if fewer",
+        reason: "Transactions work on a single broker without extra configuration.",
+    },
+];
 
 /// The public keys that the page describes, because Kafka's documentation may not predict their
 /// effect.
@@ -97,37 +157,40 @@ fn row(page: &mut String, cells: &[&str]) {
     writeln!(page, "| {} |", cells.join(" | ")).expect("writing to a string cannot fail");
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo xtask test defaults_page`.
-    #[test]
-    fn defaults_page_is_up_to_date() {
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/defaults.md");
-        #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
-        if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
-            std::fs::write(page, reference()).unwrap();
-        }
-        #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
-        let written = std::fs::read(page).unwrap();
-        assert!(
-            String::from_utf8(written).unwrap() == reference(),
-            "docs/reference/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo xtask test \
-             defaults_page"
-        );
+/// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo xtask test defaults_page`.
+#[test]
+fn defaults_page_is_up_to_date() {
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/defaults.md");
+    #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
+    if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
+        std::fs::write(page, reference()).unwrap();
     }
+    #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
+    let written = std::fs::read(page).unwrap();
+    assert!(
+        String::from_utf8(written).unwrap() == reference(),
+        "docs/reference/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo xtask test \
+         defaults_page"
+    );
+}
 
-    #[test]
-    fn noted_keys_exist() {
-        let keys = Vec::from_iter(TOPIC_KEYS.iter().chain(broker_keys()));
-        for name in NOTED_KEYS {
-            assert!(keys.iter().any(|key| key.name == *name), "{name}");
-        }
+#[test]
+fn different_defaults_name_known_keys() {
+    for different in DIFFERENT_DEFAULTS {
+        let key = broker_key(different.name).unwrap();
+        assert!(different.klamm.starts_with(key.default.unwrap()), "{}", different.name);
     }
+}
 
-    #[test]
-    fn keys_without_effect_are_topic_keys() {
-        assert!(NO_EFFECT.iter().all(|name| TOPIC_KEYS.iter().any(|key| key.name == *name)));
+#[test]
+fn noted_keys_exist() {
+    let keys = Vec::from_iter(TOPIC_KEYS.iter().chain(broker_keys()));
+    for name in NOTED_KEYS {
+        assert!(keys.iter().any(|key| key.name == *name), "{name}");
     }
+}
+
+#[test]
+fn keys_without_effect_are_topic_keys() {
+    assert!(NO_EFFECT.iter().all(|name| TOPIC_KEYS.iter().any(|key| key.name == *name)));
 }

@@ -73,18 +73,9 @@ impl Host for BrokerHost<'_> {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-    ) -> Result<InternalAppend, Rejection> {
-        self.replica_manager.append_internal(self.services, ctx, partition, batch)
-    }
-
-    fn append_as(
-        &mut self,
-        ctx: &mut Ctx<'_>,
-        partition: &TopicPartition,
-        batch: RecordBatch,
         append_as: AppendOptions,
     ) -> Result<InternalAppend, Rejection> {
-        self.replica_manager.append_internal_as(self.services, ctx, partition, batch, append_as)
+        self.replica_manager.append_internal(self.services, ctx, partition, batch, append_as)
     }
 
     fn is_paused_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool {

@@ -50,19 +50,6 @@ pub trait Host {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-    ) -> Result<InternalAppend, Rejection>;
-
-    /// Like [`Host::append`], for a batch that belongs to a transaction. The log's error is
-    /// returned unmapped.
-    ///
-    /// # Errors
-    ///
-    /// See [`Host::append`].
-    fn append_as(
-        &mut self,
-        ctx: &mut Ctx<'_>,
-        partition: &TopicPartition,
-        batch: RecordBatch,
         append_as: AppendOptions,
     ) -> Result<InternalAppend, Rejection>;
 

@@ -121,7 +121,7 @@ fn append(
     let slot = replica.map_err(|rejection| rejection.with_code(ErrorCode::UnknownTopicOrPartition))?;
     let (batch, append_as) = end.batch(ctx.wall.millis());
     let appended =
-        broker.replica_manager.append_internal_as(&mut broker.services, ctx, partition, batch, append_as)?;
+        broker.replica_manager.append_internal(&mut broker.services, ctx, partition, batch, append_as)?;
     end.trace(ctx, partition, appended.base_offset);
     Ok(PendingPartition { slot, required_offset: appended.next_offset, topic: 0, partition: 0 })
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_common::{Ctx, Rejection, TopicPartition, WaitReason};
 use klamm_coordinator::host::InternalAppend;
-use klamm_log::{AppendOptions, AppendOrigin, LogAppendInfo, ReadError, VerificationGuard};
+use klamm_log::{AppendOptions, LogAppendInfo, ReadError, VerificationGuard};
 use klamm_wire::RecordBatch;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::record::inspect::{BatchFacts, InspectedBatch};
@@ -96,18 +96,6 @@ impl ReplicaManager {
     /// Errors include `NOT_LEADER_OR_FOLLOWER`, `NOT_ENOUGH_REPLICAS`, `MESSAGE_TOO_LARGE`,
     /// `RECORD_LIST_TOO_LARGE` and `KAFKA_STORAGE_ERROR`.
     pub(crate) fn append_internal(
-        &mut self,
-        services: &mut BrokerServices,
-        ctx: &mut Ctx<'_>,
-        partition: &TopicPartition,
-        batch: RecordBatch,
-    ) -> Result<InternalAppend, Rejection> {
-        self.append_internal_as(services, ctx, partition, batch, AppendOrigin::Coordinator.into())
-    }
-
-    /// Like [`ReplicaManager::append_internal`], for a transactional batch: records with their
-    /// verification guard, or a marker with its `transaction.version`.
-    pub(crate) fn append_internal_as(
         &mut self,
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,

@@ -1,7 +1,7 @@
 //! Tracks the loaded, written and committed offsets of one partition of a coordinator's topic.
 
 use klamm_common::{Blocker, Ctx, Rejection, Timestamp, TopicPartition, WaitReason};
-use klamm_log::AppendOptions;
+use klamm_log::{AppendOptions, AppendOrigin};
 use klamm_wire::{ErrorCode, RecordBatch};
 
 use super::deferred_queue::DeferredEventQueue;
@@ -116,8 +116,7 @@ impl<W> StateLog<W> {
         ctx: &mut Ctx<'_>,
         batch: RecordBatch,
     ) -> Result<InternalAppend, Rejection> {
-        let append = host.append(ctx, &self.name(), batch)?;
-        Ok(self.appended(append))
+        self.append_as(host, ctx, batch, AppendOrigin::Coordinator.into())
     }
 
     /// Like [`Self::append`], for a batch that belongs to a transaction.
@@ -132,7 +131,7 @@ impl<W> StateLog<W> {
         batch: RecordBatch,
         append_as: AppendOptions,
     ) -> Result<InternalAppend, Rejection> {
-        let append = host.append_as(ctx, &self.name(), batch, append_as)?;
+        let append = host.append(ctx, &self.name(), batch, append_as)?;
         Ok(self.appended(append))
     }
 

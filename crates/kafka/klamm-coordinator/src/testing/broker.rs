@@ -197,6 +197,7 @@ impl Host for FakeBroker {
         _: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
+        _: AppendOptions,
     ) -> Result<InternalAppend, Rejection> {
         assert_eq!(partition.partition, 0);
         if let Some(error) = self.append_error {
@@ -210,16 +211,6 @@ impl Host for FakeBroker {
             self.high_watermark = self.log_end;
         }
         Ok(InternalAppend { base_offset, next_offset: self.log_end })
-    }
-
-    fn append_as(
-        &mut self,
-        ctx: &mut Ctx<'_>,
-        partition: &TopicPartition,
-        batch: RecordBatch,
-        _: AppendOptions,
-    ) -> Result<InternalAppend, Rejection> {
-        self.append(ctx, partition, batch)
     }
 
     fn marker_written(&mut self, _: &mut Ctx<'_>, _: MarkersId, outcome: MarkerOutcome) {

@@ -9,16 +9,12 @@
 //! - `difference.rs` has the result, and describes it.
 
 mod comparison;
-#[cfg(test)]
-mod detail_properties;
 mod difference;
 mod fields;
 mod headers;
 mod identity;
 mod order;
 mod overtaking;
-#[cfg(test)]
-mod properties;
 #[cfg(test)]
 pub(crate) mod tests;
 mod topic;

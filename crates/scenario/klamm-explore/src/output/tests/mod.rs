@@ -1,5 +1,8 @@
 //! Examples of outputs, and how they compare.
 
+mod detail_properties;
+mod properties;
+
 use super::*;
 use crate::service::{Delivery, TopicOutput};
 

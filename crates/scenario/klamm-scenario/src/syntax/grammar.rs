@@ -10,7 +10,6 @@ mod json;
 mod load;
 mod members;
 pub mod recipes;
-mod reference;
 mod schema_registry;
 mod setup;
 mod share;
@@ -18,7 +17,6 @@ mod steps;
 mod users;
 
 pub use json::keywords_json;
-pub use reference::reference;
 
 /// The definition of a keyword.
 #[derive(Debug)]

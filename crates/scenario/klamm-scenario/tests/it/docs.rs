@@ -3,8 +3,10 @@
 
 use std::path::PathBuf;
 
-use klamm_scenario::syntax::grammar::{Scope, keywords, reference};
+use klamm_scenario::syntax::grammar::{Scope, keywords};
 use klamm_scenario::{Options, parse, run};
+
+use crate::reference::reference;
 
 const BEGIN: &str = "<!-- reference: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 

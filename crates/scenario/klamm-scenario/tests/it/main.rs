@@ -17,6 +17,7 @@ mod lost_records;
 mod properties;
 mod recipes;
 mod record_changes;
+mod reference;
 mod repeat;
 mod reports;
 mod setups;

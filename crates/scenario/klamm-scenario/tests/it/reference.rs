@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use super::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
 
 /// The number of keywords from which a property that they share is described only once.
 const MIN_SHARED: usize = 5;
@@ -13,7 +13,7 @@ const MIN_SHARED: usize = 5;
 const MIN_REPEATED: usize = 4;
 
 /// Returns the reference of all keywords, as Markdown.
-pub fn reference() -> String {
+pub(crate) fn reference() -> String {
     let mut out =
         "## Values and shared properties\n\nA value without a stated type is a string.\n\n".to_owned();
     let kinds = keywords().flat_map(|keyword| {

@@ -96,20 +96,16 @@ impl Engine {
                 let errors = error_list(klamm_scenario::check(&name, &text).err().as_ref());
                 json!({ "errors": errors })
             }
-            Request::Open(open) => self.open(open)?,
+            Request::Open(open) => self.open(&open)?,
             Request::Play { session, text, messages } => {
                 let interactive = self.session_mut(session)?;
-                let entries = interactive.run_script(text)?;
+                let entries = interactive.run_script(&text)?;
                 interactive.outcome(&entries, messages)
             }
             Request::Look { session } => {
                 let session = &mut self.session_mut(session)?.session;
                 let elapsed = session.elapsed();
                 json!(session.backend().with_world(|world| snapshot::snapshot(world, elapsed)))
-            }
-            Request::Trace { session, after } => {
-                let backend = self.session_mut(session)?.session.backend();
-                json!({ "events": backend.with_world(|world| snapshot::trace(world, after)) })
             }
             Request::Why { session, partition, about, group, observe_only } => {
                 let name = partition.clone().or_else(|| group.clone()).unwrap_or_default();
@@ -167,25 +163,13 @@ impl Engine {
                     .ok_or_else(|| ErrorResponse::new("no recording is loaded; load one with `replay`"))?;
                 let mut world = recorded.world_at(step, messages).map_err(ErrorResponse::new)?;
                 let flights = world.take_captured_messages();
-                let mut interactive = InteractiveSession::fork(world)?;
+                let mut interactive = InteractiveSession::fork(&world)?;
                 let mut outcome = interactive.outcome(&[], false);
                 if messages {
                     outcome["messages"] =
                         json!(klamm_diagnosis::report::views::messages(&flights, Timestamp::ZERO));
                 }
                 self.insert_session(interactive, outcome)
-            }
-            Request::Back { session, to } => {
-                let interactive = self.session_mut(session)?;
-                let scripts = interactive.script_count();
-                let too_far = || {
-                    ErrorResponse::new(format!(
-                        "cannot go back to script {to}: session {session} has run only {scripts}"
-                    ))
-                };
-                let mut rewound = interactive.rewind(to).ok_or_else(too_far)??;
-                let outcome = rewound.outcome(&[], false);
-                self.insert_session(rewound, outcome)
             }
             Request::Close { session } => {
                 self.session_mut(session)?;
@@ -196,10 +180,9 @@ impl Engine {
         })
     }
 
-    fn open(&mut self, open: Open) -> Result<Value, ErrorResponse> {
-        let messages = open.messages;
+    fn open(&mut self, open: &Open) -> Result<Value, ErrorResponse> {
         let (mut interactive, entries) = InteractiveSession::open(&mut self.runner, open)?;
-        let outcome = interactive.outcome(&entries, messages);
+        let outcome = interactive.outcome(&entries, open.messages);
         Ok(self.insert_session(interactive, outcome))
     }
 

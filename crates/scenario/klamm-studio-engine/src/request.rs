@@ -24,12 +24,6 @@ pub(crate) enum Request {
     },
     /// Returns a snapshot of a session's cluster.
     Look { session: u32 },
-    /// Returns a session's trace events.
-    Trace {
-        session: u32,
-        #[serde(default)]
-        after: u64,
-    },
     /// Explains the state of a partition or group in a session.
     Why {
         session: u32,
@@ -79,8 +73,6 @@ pub(crate) enum Request {
         #[serde(default)]
         messages: bool,
     },
-    /// Opens a new session at an earlier state of an existing one.
-    Back { session: u32, to: usize },
     /// Closes a session.
     Close { session: u32 },
     /// Returns the keywords of the scenario language.
@@ -88,7 +80,7 @@ pub(crate) enum Request {
 }
 
 /// The parameters for opening a session.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Open {
     #[serde(default = "name")]

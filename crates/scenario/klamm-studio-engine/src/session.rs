@@ -1,6 +1,4 @@
-//! An interactive session, with the history that is needed to rewind it.
-
-use std::rc::Rc;
+//! An interactive session.
 
 use klamm_common::Timestamp;
 use klamm_scenario::report::{TimelineEntry, json};
@@ -18,73 +16,29 @@ const SOURCE_NAME: &str = "steps";
 
 pub(crate) struct InteractiveSession {
     pub(crate) session: Session<SimulatedBackend>,
-    origin: Origin,
-    /// The scripts that were run, in order. Running them again reproduces the cluster.
-    script_count: Vec<String>,
-}
-
-/// The starting point of a session.
-#[derive(Clone)]
-enum Origin {
-    Script(Open),
-    /// A past state of another cluster.
-    World(Rc<World>),
 }
 
 impl InteractiveSession {
     pub(crate) fn open(
         runner: &mut IncrementalRunner,
-        open: Open,
+        open: &Open,
     ) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
-        Self::start(runner, Origin::Script(open))
+        let (session, entries) = runner.open(&open.name, &open.text, open.open_options())?;
+        Ok((Self { session }, entries))
     }
 
     /// Starts a session from a past state of a cluster.
-    pub(crate) fn fork(world: World) -> Result<Self, OpenError> {
-        Ok(Self::start(&mut IncrementalRunner::default(), Origin::World(Rc::new(world)))?.0)
+    pub(crate) fn fork(world: &World) -> Result<Self, OpenError> {
+        let fork = world.fork().map_err(|error| OpenError::SetupFailed(error.to_string()))?;
+        let mut backend = SimulatedBackend::from_world(fork);
+        backend.capture_messages();
+        // Keep the time base of the original run.
+        Ok(Self { session: Session::attach(backend, Timestamp::ZERO, records_per_log(world)) })
     }
 
-    fn start(
-        runner: &mut IncrementalRunner,
-        origin: Origin,
-    ) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
-        let (session, entries) = match &origin {
-            Origin::Script(open) => runner.open(&open.name, &open.text, open.open_options())?,
-            Origin::World(world) => {
-                let mut backend = SimulatedBackend::from_world(
-                    world.fork().map_err(|error| OpenError::SetupFailed(error.to_string()))?,
-                );
-                backend.capture_messages();
-                // Keep the time base of the original run.
-                (Session::attach(backend, Timestamp::ZERO, records_per_log(world)), Vec::new())
-            }
-        };
-        Ok((Self { session, origin, script_count: Vec::new() }, entries))
-    }
-
-    /// Runs a script. An invalid script has no effect and is not recorded.
-    pub(crate) fn run_script(&mut self, text: String) -> Result<Vec<TimelineEntry>, ScenarioErrors> {
-        let entries = self.session.run_steps(SOURCE_NAME, &text)?;
-        self.script_count.push(text);
-        Ok(entries)
-    }
-
-    /// Returns a new session in the state after the first `to` scripts, or `None` if fewer were
-    /// run.
-    pub(crate) fn rewind(&self, to: usize) -> Option<Result<Self, OpenError>> {
-        let scripts = self.script_count.get(..to)?;
-        let replay = || {
-            let (mut interactive, _) = Self::start(&mut IncrementalRunner::default(), self.origin.clone())?;
-            for text in scripts {
-                interactive.run_script(text.clone())?;
-            }
-            Ok(interactive)
-        };
-        Some(replay())
-    }
-
-    pub(crate) const fn script_count(&self) -> usize {
-        self.script_count.len()
+    /// Runs a script. An invalid script has no effect.
+    pub(crate) fn run_script(&mut self, text: &str) -> Result<Vec<TimelineEntry>, ScenarioErrors> {
+        self.session.run_steps(SOURCE_NAME, text)
     }
 
     /// Builds the response for steps that have run: their timeline entries and the cluster state.
@@ -95,7 +49,7 @@ impl InteractiveSession {
             "passed": passed,
             "rows": json::entries(entries),
             "state": json::state(&self.session.state()),
-            "texts": self.script_count(),
+
         });
         if messages {
             let elapsed = self.session.elapsed();

@@ -37,8 +37,3 @@ fn records(world: &World, broker: &Value, topic: &Value, partition: &Value) -> O
     let log = world.stored_log(NodeId(number(broker)?), topic.as_str()?, number(partition)?)?;
     Some(log.records.into_iter().map(Record::from).collect())
 }
-
-/// Returns the trace events after the one with the given id.
-pub(crate) fn trace(world: &World, after: u64) -> Vec<Event> {
-    world.trace().events().filter(|event| event.id.0 > after).map(Event::from).collect()
-}

@@ -32,17 +32,12 @@ fn malformed_request_is_rejected() {
 #[test]
 fn unknown_session_is_rejected() {
     let mut engine = Engine::default();
-    for op in [json!({ "op": "look" }), json!({ "op": "trace" }), json!({ "op": "close" })] {
+    for op in [json!({ "op": "look" }), json!({ "op": "close" })] {
         let mut request = op;
         request["session"] = json!(1);
         assert_rejected(&mut engine, &request, "unknown session 1");
     }
     let session = send_ok(&mut engine, json!({ "op": "open", "text": "" }))["session"].take();
-    assert_rejected(
-        &mut engine,
-        &json!({ "op": "back", "session": session, "to": 1 }),
-        "cannot go back to script 1: session 1 has run only 0",
-    );
     send_ok(&mut engine, json!({ "op": "close", "session": session }));
     assert_rejected(&mut engine, &json!({ "op": "look", "session": session }), "unknown session");
 }

@@ -63,23 +63,6 @@ fn session_can_be_opened_after_any_step() {
 }
 
 #[test]
-fn rewind_is_exact_and_leaves_original_session_unchanged() {
-    let mut engine = Engine::default();
-    let session = open(&mut engine, HEAD)["session"].take();
-    let responses: Vec<_> = SCRIPTS.iter().map(|text| play(&mut engine, &session, text)).collect();
-    let end = send_ok(&mut engine, json!({ "op": "look", "session": session }));
-
-    let back = send_ok(&mut engine, json!({ "op": "back", "session": session, "to": 2 }));
-    assert_eq!((&back["state"], &back["texts"]), (&responses[1]["state"], &json!(2)));
-    assert_ne!(back["session"], session);
-    // The same steps give the same result, and different steps a different one.
-    assert_eq!(play(&mut engine, &back["session"], SCRIPTS[2]), responses[2]);
-    let other = send_ok(&mut engine, json!({ "op": "back", "session": session, "to": 2 }));
-    assert_ne!(play(&mut engine, &other["session"], "start 1\nadvance 1s"), responses[2]);
-    assert_eq!(send_ok(&mut engine, json!({ "op": "look", "session": session })), end);
-}
-
-#[test]
 fn snapshot_includes_records_of_each_replica() {
     let mut engine = Engine::default();
     let session = open(&mut engine, HEAD)["session"].take();
@@ -101,22 +84,6 @@ fn snapshot_includes_records_of_each_replica() {
         assert_eq!(values, ["a", "b"]);
         assert_eq!(log["last_stable_offset"], 2);
     }
-}
-
-#[test]
-fn trace_returns_only_events_after_given_id() {
-    let mut engine = Engine::default();
-    let session = open(&mut engine, HEAD)["session"].take();
-    let mut trace = |after: &Value| {
-        send_ok(&mut engine, json!({ "op": "trace", "session": session, "after": after }))["events"].take()
-    };
-    let before = trace(&json!(0));
-    let last = before.as_array().unwrap().last().unwrap()["id"].clone();
-    assert_eq!(trace(&last), json!([]));
-    play(&mut engine, &session, "crash 1\nadvance 20s");
-    let after = send_ok(&mut engine, json!({ "op": "trace", "session": session, "after": last }));
-    let mut kinds = after["events"].as_array().unwrap().iter().map(|event| event["kind"].as_str().unwrap());
-    assert!(kinds.any(|kind| kind == "LeaderElected"), "{after}");
 }
 
 #[test]

@@ -17,6 +17,7 @@ use crate::step::{AdminOp, Resource, Step, Wait};
 impl<T: Backend> Runner<T> {
     pub(super) fn step(&mut self, step: &Step) -> Vec<Failure> {
         let now = self.backend.now();
+        let mut failures: Vec<Failure> = Vec::new();
         match step {
             Step::Note(_) => {}
             Step::SimulateApplication { steps, consumer } => {
@@ -65,12 +66,7 @@ impl<T: Backend> Runner<T> {
                     wait,
                 );
             }
-            Step::Transaction(transaction) => {
-                let failures = self.transaction(transaction);
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
+            Step::Transaction(transaction) => failures = self.transaction(transaction),
             Step::Consume(spec) => {
                 if let Some(consumer) = self.consumers.get_mut(&spec.client) {
                     consumer.consume(spec, now);
@@ -94,24 +90,14 @@ impl<T: Backend> Runner<T> {
                     return vec![Failure::of_result(subject, &spec.error, &error)];
                 }
             }
-            Step::ListOffsets(spec) => {
-                let failures = self.list_offsets(spec);
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
+            Step::ListOffsets(spec) => failures = self.list_offsets(spec),
             Step::Load { client, load } => {
                 let topic_id = self.current_topic_id(&load.to);
                 if let Some(producer) = self.producers.get_mut(client) {
                     producer.start_load(load, topic_id, now);
                 }
             }
-            Step::EndLoad { client, wait, within } => {
-                let failures = self.end_load(client, *wait, *within);
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
+            Step::EndLoad { client, wait, within } => failures = self.end_load(client, *wait, *within),
             Step::Member { client, op, error, min_records, wait, timeout } => {
                 return self.run_member_op(client, op, error, *min_records, *wait, *timeout);
             }
@@ -121,18 +107,8 @@ impl<T: Backend> Runner<T> {
                 }
                 self.declare_share(name, group);
             }
-            Step::Share(step) => {
-                let failures = self.share(step);
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
-            Step::MemberRequest(claim) => {
-                let failures = self.member_request(claim);
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
+            Step::Share(step) => failures = self.share(step),
+            Step::MemberRequest(claim) => failures = self.member_request(claim),
             Step::KillMember(client) => self.end_member(client),
             // The planner does not know how much time a session's earlier steps have taken.
             Step::Advance(time) if now + *time == Timestamp::MAX => {
@@ -162,44 +138,17 @@ impl<T: Backend> Runner<T> {
                     return vec![Failure::new("all replicas", "in sync, with identical logs", unsettled)];
                 }
             }
-            Step::Inject(all) => {
-                let failures = self.inject(all);
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
-            Step::FailOver(partition) => {
-                let failures = self.fail_over(partition);
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
-            Step::RollingRestart => {
-                let failures = self.rolling_restart();
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
-            Step::RecreateTopic(topic) => {
-                let failures = self.recreate_topic(topic);
-                if !failures.is_empty() {
-                    return failures;
-                }
-            }
+            Step::Inject(all) => failures = self.inject(all),
+            Step::FailOver(partition) => failures = self.fail_over(partition),
+            Step::RollingRestart => failures = self.rolling_restart(),
+            Step::RecreateTopic(topic) => failures = self.recreate_topic(topic),
             Step::MoveGroupCoordinator(group) => {
-                let failures = self
-                    .move_coordinator(&format!("group {group}"), |world| world.group_coordinator_move(group));
-                if !failures.is_empty() {
-                    return failures;
-                }
+                failures = self
+                    .move_coordinator(&format!("group {group}"), |world| world.group_coordinator_move(group))
             }
             Step::MoveTransactionCoordinator(id) => {
                 let subject = format!("transactional id {id}");
-                let failures =
-                    self.move_coordinator(&subject, |world| world.transaction_coordinator_move(id));
-                if !failures.is_empty() {
-                    return failures;
-                }
+                failures = self.move_coordinator(&subject, |world| world.transaction_coordinator_move(id));
             }
             Step::Heal(names) => self.heal(names),
             Step::AwaitFired { name, times, within } => {
@@ -270,6 +219,9 @@ impl<T: Backend> Runner<T> {
                 }
             }
             Step::Expect { when, all } => return self.expect(*when, all),
+        }
+        if !failures.is_empty() {
+            return failures;
         }
         self.poll_clients();
         self.backend

@@ -156,7 +156,7 @@ impl<T: Backend> Runner<T> {
         producer.txn.timeouts = 0;
         let mut earlier_error: Option<ErrorCode> = None;
         loop {
-            let mut error: ErrorCode = self.attempt(step, timeouts);
+            let mut error: ErrorCode = self.attempt(step, timeouts).err().unwrap_or(ErrorCode::None);
             let is_expired: bool = timeouts.is_expired(self.backend.now());
             if is_expired && error == ErrorCode::NetworkException {
                 // An attempt that `within` has cut short shows less than the previous one.
@@ -176,64 +176,38 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Makes one attempt at a transaction step.
-    fn attempt(&mut self, step: &TransactionStep, timeouts: Timeouts) -> ErrorCode {
-        let Some(producer) = self.producers.get(&step.client) else { return ErrorCode::UnknownServerError };
-        let Some(mut spec) = producer.spec().transactional.clone() else {
-            return ErrorCode::UnknownServerError;
-        };
+    fn attempt(&mut self, step: &TransactionStep, timeouts: Timeouts) -> Result<(), ErrorCode> {
+        let producer = self.producers.get(&step.client).ok_or(ErrorCode::UnknownServerError)?;
+        let mut spec = producer.spec().transactional.clone().ok_or(ErrorCode::UnknownServerError)?;
         let id_and_epoch = producer.id_and_epoch().map(|current| with_epoch(current, step.epoch));
         let producer_client = producer.client();
         match &step.action {
-            Transaction::Begin | Transaction::WriteEpoch(_) => ErrorCode::None,
+            Transaction::Begin | Transaction::WriteEpoch(_) => {}
             Transaction::Init => {
-                if let Err(error) = self.adapt_to_cluster(producer_client, &mut spec, timeouts) {
-                    return error;
-                }
+                self.adapt_to_cluster(producer_client, &mut spec, timeouts)?;
                 if let Some(producer) = self.producers.get_mut(&step.client) {
                     producer.set_transactional(spec.clone());
                 }
-                let request = init(&spec, None);
-                match self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request, timeouts) {
-                    Ok(response) => self.on_init_producer_id_response(step, &response),
-                    Err(error) => error,
-                }
+                self.init_producer_id(step, &spec, None, timeouts)?;
             }
             Transaction::End { commit } => {
-                let Some(id_and_epoch) = id_and_epoch else { return ErrorCode::InvalidTxnState };
+                let id_and_epoch = id_and_epoch.ok_or(ErrorCode::InvalidTxnState)?;
                 let failed = producer.txn.failed;
                 let request = versioned(&spec, ApiKey::EndTxn, identity(&spec, id_and_epoch).end(*commit));
-                match self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request, timeouts) {
-                    Ok(response) => {
-                        self.on_transaction_end(step, Some(&response));
-                        if failed && !spec.v2 && step.wait {
-                            // A sequence has a gap, which requires an epoch bump.
-                            let request = init(&spec, Some(id_and_epoch));
-                            return match self.send_to_coordinator(
-                                step,
-                                &spec,
-                                &Coordinator::Transactions,
-                                request,
-                                timeouts,
-                            ) {
-                                Ok(response) => self.on_init_producer_id_response(step, &response),
-                                Err(error) => error,
-                            };
-                        }
-                        ErrorCode::None
-                    }
-                    Err(error) => error,
+                let response =
+                    self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request, timeouts)?;
+                self.on_transaction_end(step, Some(&response));
+                if failed && !spec.v2 && step.wait {
+                    // A sequence has a gap, which requires an epoch bump.
+                    self.init_producer_id(step, &spec, Some(id_and_epoch), timeouts)?;
                 }
             }
             Transaction::SendOffset { partition, group, offset, of } => {
-                let Some(id_and_epoch) = id_and_epoch else { return ErrorCode::InvalidTxnState };
+                let id_and_epoch = id_and_epoch.ok_or(ErrorCode::InvalidTxnState)?;
                 if !spec.v2 && !producer.txn.groups.contains(group) {
                     let request = identity(&spec, id_and_epoch).add_offsets(text(group));
                     let request = versioned(&spec, ApiKey::AddOffsetsToTxn, request);
-                    if let Err(error) =
-                        self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request, timeouts)
-                    {
-                        return error;
-                    }
+                    self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request, timeouts)?;
                     self.record_group_added(step, group);
                 }
                 let request = identity(&spec, id_and_epoch)
@@ -241,25 +215,12 @@ impl<T: Backend> Runner<T> {
                     .with_generation_id_or_member_epoch(of.generation.unwrap_or(-1))
                     .with_member_id(text(of.member.as_deref().unwrap_or_default()))
                     .with_group_instance_id(of.instance.as_deref().map(text));
-                let request = match self.versioned_offset_commit(producer_client, &spec, request, timeouts) {
-                    Ok(request) => request,
-                    Err(error) => return error,
-                };
-                match self.send_to_coordinator(
-                    step,
-                    &spec,
-                    &Coordinator::Group(group.clone()),
-                    request,
-                    timeouts,
-                ) {
-                    Ok(_) => {
-                        self.record_group_added(step, group);
-                        ErrorCode::None
-                    }
-                    Err(error) => error,
-                }
+                let request = self.versioned_offset_commit(producer_client, &spec, request, timeouts)?;
+                self.send_to_coordinator(step, &spec, &Coordinator::Group(group.clone()), request, timeouts)?;
+                self.record_group_added(step, group);
             }
         }
+        Ok(())
     }
 
     /// Fills in the group metadata that the step omits from the named consumer, if any.
@@ -381,15 +342,26 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    fn on_init_producer_id_response(&mut self, step: &TransactionStep, response: &Response) -> ErrorCode {
-        let Some(producer) = self.producers.get_mut(&step.client) else { return ErrorCode::None };
-        if let Some(assigned) = transaction::assigned_producer(response) {
+    /// Sends InitProducerId. With `current`, it bumps that producer's epoch.
+    fn init_producer_id(
+        &mut self,
+        step: &TransactionStep,
+        spec: &TransactionalSpec,
+        current: Option<ProducerIdAndEpoch>,
+        timeouts: Timeouts,
+    ) -> Result<(), ErrorCode> {
+        let request = transaction::init_producer_id(Some(text(&spec.id)), spec.timeout, current);
+        let request = (ApiKey::InitProducerId, version(ApiKey::InitProducerId, spec.release, 5), request);
+        let response = self.send_to_coordinator(step, spec, &Coordinator::Transactions, request, timeouts)?;
+        if let Some(producer) = self.producers.get_mut(&step.client)
+            && let Some(assigned) = transaction::assigned_producer(&response)
+        {
             producer.set_id_and_epoch(assigned);
             // Start with a clean state, regardless of the outcome of an earlier transaction.
             producer.txn.reset();
             producer.txn.failed = false;
         }
-        ErrorCode::None
+        Ok(())
     }
 
     /// Handles the end of a transaction. With KIP-890, the response carries the epoch for the next
@@ -492,9 +464,4 @@ impl<T: Backend> Runner<T> {
         }
         Err(ErrorCode::NetworkException)
     }
-}
-
-fn init(spec: &TransactionalSpec, current: Option<ProducerIdAndEpoch>) -> VersionedRequest {
-    let request = transaction::init_producer_id(Some(text(&spec.id)), spec.timeout, current);
-    (ApiKey::InitProducerId, version(ApiKey::InitProducerId, spec.release, 5), request)
 }

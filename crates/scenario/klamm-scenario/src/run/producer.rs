@@ -17,7 +17,7 @@ use klamm_sim_client::rules::{ProducerIdAndEpoch, Sequences, millis};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, Uuid};
 
-use self::discovery::DiscoveryPoll;
+use self::discovery::{DiscoveryPoll, Lookup};
 use self::java_defaults::LeaderCache;
 use self::load::Load;
 use self::record_results::Progress;
@@ -180,14 +180,14 @@ impl Batch {
 enum State {
     /// Waiting until this time.
     Waiting(Timestamp),
-    /// Waiting for InitProducerId from the broker at this index.
-    AwaitingProducerId(Ticket, usize),
-    /// Waiting for FindCoordinator from the broker at this index.
-    AwaitingCoordinator(Ticket, usize),
+    /// Waiting for the response to a lookup from the broker at this index.
+    AwaitingLookup {
+        lookup: Lookup,
+        ticket: Ticket,
+        broker_index: usize,
+    },
     /// Waiting for AddPartitionsToTxn.
     AwaitingAddPartition(Ticket),
-    /// Waiting for Metadata from the broker at this index.
-    AwaitingMetadata(Ticket, usize),
     /// Waiting for the Produce response until the given deadline.
     AwaitingProduce(Ticket, Timestamp),
     Done(Outcome),
@@ -436,10 +436,9 @@ impl Producer {
             }
             State::Waiting(at) => Some((*at).min(batch.delivery_deadline)),
             State::AwaitingProduce(_, until) => Some((*until).min(batch.delivery_deadline)),
-            State::AwaitingProducerId(..)
-            | State::AwaitingCoordinator(..)
-            | State::AwaitingAddPartition(_)
-            | State::AwaitingMetadata(..) => Some(Self::discovery_deadline(batch)),
+            State::AwaitingLookup { .. } | State::AwaitingAddPartition(_) => {
+                Some(Self::discovery_deadline(batch))
+            }
             State::Done(_) => None,
         });
         let expired_requests = self.expired_requests.iter().map(|(_, until)| *until);
@@ -464,24 +463,16 @@ impl Producer {
             State::Waiting(until) => {
                 *until <= now && !self.is_blocked(at) && self.send_next_request(at, transport)
             }
-            State::AwaitingProducerId(ticket, broker_index) => {
-                let (ticket, broker_index) = (*ticket, *broker_index);
+            &State::AwaitingLookup { lookup, ticket, broker_index } => {
                 match self.poll_discovery(at, ticket, transport) {
                     DiscoveryPoll::Pending => false,
-                    DiscoveryPoll::Ready(reply) => {
-                        self.on_init_producer_id(at, broker_index, &reply, transport)
-                    }
-                    DiscoveryPoll::TimedOut => self.send_init_producer_id(at, 0, transport),
-                }
-            }
-            State::AwaitingCoordinator(ticket, broker_index) => {
-                let (ticket, broker_index) = (*ticket, *broker_index);
-                match self.poll_discovery(at, ticket, transport) {
-                    DiscoveryPoll::Pending => false,
-                    DiscoveryPoll::Ready(reply) => {
-                        self.on_find_coordinator(at, broker_index, &reply, transport)
-                    }
-                    DiscoveryPoll::TimedOut => self.send_find_coordinator(at, 0, transport),
+                    DiscoveryPoll::Ready(RequestOutcome::Response(response)) => match lookup {
+                        Lookup::ProducerId => self.on_init_producer_id(at, &response, transport),
+                        Lookup::Coordinator => self.on_find_coordinator(at, &response, transport),
+                        Lookup::Metadata => self.on_metadata(at, &response, transport),
+                    },
+                    DiscoveryPoll::Ready(_) => self.send_lookup(at, lookup, broker_index + 1, transport),
+                    DiscoveryPoll::TimedOut => self.send_lookup(at, lookup, 0, transport),
                 }
             }
             State::AwaitingAddPartition(ticket) => {
@@ -492,14 +483,6 @@ impl Producer {
                     DiscoveryPoll::TimedOut => {
                         self.on_add_partition(at, &RequestOutcome::Disconnected, transport)
                     }
-                }
-            }
-            State::AwaitingMetadata(ticket, broker_index) => {
-                let (ticket, broker_index) = (*ticket, *broker_index);
-                match self.poll_discovery(at, ticket, transport) {
-                    DiscoveryPoll::Pending => false,
-                    DiscoveryPoll::Ready(reply) => self.on_metadata(at, broker_index, &reply, transport),
-                    DiscoveryPoll::TimedOut => self.send_metadata(at, 0, transport),
                 }
             }
             State::AwaitingProduce(ticket, until) => {
@@ -523,18 +506,18 @@ impl Producer {
                 // Kafka's producer rejects a send before `initTransactions`.
                 return self.retry_or_fail(at, StepError::IllegalState, false, transport.now());
             }
-            return self.send_init_producer_id(at, 0, transport);
+            return self.send_lookup(at, Lookup::ProducerId, 0, transport);
         }
         let batch = &self.batches[at];
         if batch.transactional && !self.uses_transaction_v2() && !self.txn.added.contains(&batch.to) {
             return match self.txn.coordinator {
                 Some(coordinator) => self.send_add_partition(at, coordinator, transport),
-                None => self.send_find_coordinator(at, 0, transport),
+                None => self.send_lookup(at, Lookup::Coordinator, 0, transport),
             };
         }
         match batch.broker.or_else(|| self.leaders.get(&batch.to, transport.now())) {
             Some(broker) => self.produce(at, broker, transport),
-            None => self.send_metadata(at, 0, transport),
+            None => self.send_lookup(at, Lookup::Metadata, 0, transport),
         }
     }
 

@@ -5,7 +5,7 @@ use klamm_common::{NodeId, Timestamp};
 use klamm_sim_client::rules::metadata::{self, CoordinatorType};
 use klamm_sim_client::rules::{errors, transaction};
 use klamm_sorted::DynSort as _;
-use klamm_wire::{ApiKey, ErrorCode, Request};
+use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::{Batch, Producer, State};
 use crate::backend::{RequestOutcome, Ticket, Transport};
@@ -20,6 +20,14 @@ pub(super) enum DiscoveryPoll {
     Ready(RequestOutcome),
     /// No response within `request.timeout.ms`. The connection was closed.
     TimedOut,
+}
+
+/// A discovery request that any broker can serve.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Lookup {
+    ProducerId,
+    Coordinator,
+    Metadata,
 }
 
 impl Producer {
@@ -83,32 +91,42 @@ impl Producer {
         batch.request_deadline.min(batch.delivery_deadline)
     }
 
-    pub(super) fn send_init_producer_id(
+    /// Sends a lookup to the broker at an index.
+    pub(super) fn send_lookup(
         &mut self,
         at: usize,
+        lookup: Lookup,
         broker_index: usize,
         transport: &mut impl Transport,
     ) -> bool {
         let Some(broker) = self.broker_at(broker_index, transport) else {
             return self.retry_or_fail(at, StepError::Disconnected, true, transport.now());
         };
-        let (key, version) = requests::INIT_PRODUCER_ID;
-        let request = transaction::init_idempotent_producer();
-        let ticket = self.send_discovery(at, broker, (key, version, request), transport);
-        self.batches[at].state = State::AwaitingProducerId(ticket, broker_index);
+        let request = match lookup {
+            Lookup::ProducerId => {
+                let (key, version) = requests::INIT_PRODUCER_ID;
+                (key, version, transaction::init_idempotent_producer())
+            }
+            Lookup::Coordinator => {
+                let id = self.spec.transactional.as_ref().map_or("", |transactional| &transactional.id);
+                txn::find_coordinator(CoordinatorType::Transaction, id)
+            }
+            Lookup::Metadata => {
+                let (key, version) = requests::METADATA;
+                (key, version, requests::metadata(&self.batches[at].to.topic, false))
+            }
+        };
+        let ticket = self.send_discovery(at, broker, request, transport);
+        self.batches[at].state = State::AwaitingLookup { lookup, ticket, broker_index };
         true
     }
 
     pub(super) fn on_init_producer_id(
         &mut self,
         at: usize,
-        broker_index: usize,
-        reply: &RequestOutcome,
+        response: &Response,
         transport: &mut impl Transport,
     ) -> bool {
-        let RequestOutcome::Response(response) = reply else {
-            return self.send_init_producer_id(at, broker_index + 1, transport);
-        };
         match errors::first_error(response) {
             ErrorCode::None => {
                 self.id_and_epoch = transaction::assigned_producer(response);
@@ -129,32 +147,12 @@ impl Producer {
         self.spec.transactional.as_ref().is_some_and(|transactional| transactional.v2)
     }
 
-    pub(super) fn send_find_coordinator(
-        &mut self,
-        at: usize,
-        broker_index: usize,
-        transport: &mut impl Transport,
-    ) -> bool {
-        let Some(broker) = self.broker_at(broker_index, transport) else {
-            return self.retry_or_fail(at, StepError::Disconnected, true, transport.now());
-        };
-        let id = self.spec.transactional.as_ref().map_or("", |transactional| &transactional.id);
-        let request = txn::find_coordinator(CoordinatorType::Transaction, id);
-        let ticket = self.send_discovery(at, broker, request, transport);
-        self.batches[at].state = State::AwaitingCoordinator(ticket, broker_index);
-        true
-    }
-
     pub(super) fn on_find_coordinator(
         &mut self,
         at: usize,
-        broker_index: usize,
-        reply: &RequestOutcome,
+        response: &Response,
         transport: &mut impl Transport,
     ) -> bool {
-        let RequestOutcome::Response(response) = reply else {
-            return self.send_find_coordinator(at, broker_index + 1, transport);
-        };
         match metadata::coordinator(response) {
             Ok(coordinator) => {
                 self.txn.coordinator = Some(coordinator);
@@ -214,32 +212,12 @@ impl Producer {
         false
     }
 
-    pub(super) fn send_metadata(
-        &mut self,
-        at: usize,
-        broker_index: usize,
-        transport: &mut impl Transport,
-    ) -> bool {
-        let Some(broker) = self.broker_at(broker_index, transport) else {
-            return self.retry_or_fail(at, StepError::Disconnected, true, transport.now());
-        };
-        let (key, version) = requests::METADATA;
-        let request = requests::metadata(&self.batches[at].to.topic, false);
-        let ticket = self.send_discovery(at, broker, (key, version, request), transport);
-        self.batches[at].state = State::AwaitingMetadata(ticket, broker_index);
-        true
-    }
-
     pub(super) fn on_metadata(
         &mut self,
         at: usize,
-        broker_index: usize,
-        reply: &RequestOutcome,
+        response: &Response,
         transport: &mut impl Transport,
     ) -> bool {
-        let RequestOutcome::Response(response) = reply else {
-            return self.send_metadata(at, broker_index + 1, transport);
-        };
         let to = &self.batches[at].to;
         let leader = if self.spec.java_defaults {
             self.leaders.update(to, response, transport.now())

@@ -5,6 +5,7 @@ use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_world::{NodeState, World};
 
+use super::discovery::Lookup;
 use super::{Batch, Producer, RecordPosition, State};
 use crate::backend::{Backend, SendConditions};
 use crate::report::{RecordResult, SendStatus};
@@ -145,10 +146,10 @@ impl Producer {
         let api = match batch.state {
             State::Done(_) => return None,
             State::Waiting(_) => return Some(self.delay_reason(at)),
-            State::AwaitingProducerId(..) => "InitProducerId",
-            State::AwaitingCoordinator(..) => "FindCoordinator",
+            State::AwaitingLookup { lookup: Lookup::ProducerId, .. } => "InitProducerId",
+            State::AwaitingLookup { lookup: Lookup::Coordinator, .. } => "FindCoordinator",
             State::AwaitingAddPartition(_) => "AddPartitionsToTxn",
-            State::AwaitingMetadata(..) => "Metadata",
+            State::AwaitingLookup { lookup: Lookup::Metadata, .. } => "Metadata",
             State::AwaitingProduce(..) => "Produce",
         };
         let broker = batch.last_broker?;

@@ -6,7 +6,6 @@ mod admin_clients;
 pub mod application;
 mod attached;
 mod lockstep;
-mod lockstep_admin;
 mod observed;
 mod own_requests;
 mod remote;

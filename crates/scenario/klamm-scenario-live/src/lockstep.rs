@@ -9,27 +9,22 @@
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use klamm_common::{ConnectionId, NodeId, Timestamp, WallTime};
-use klamm_scenario::RunSetup;
+use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId, Timestamp};
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
+use klamm_scenario::{DirectConnections, RunSetup};
 use klamm_server::{Mirror, MirrorMessage, RemoteControlClient, Server, ServerSettings};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
-use klamm_world::{BrokerSpec, Command, Input, LinkSettings, World, WorldSettings};
+use klamm_world::{Command, Input, Output, World, WorldSettings};
 
-use crate::lockstep_admin::LockstepAdmin;
 use crate::observed::Observed;
-use crate::sockets::{Sockets, correlation_id};
+use crate::sockets::Sockets;
 
 /// The real-time limit for anything that depends only on the speed of the machine.
 const TIMEOUT: Duration = Duration::from_secs(90);
 const POLL_INTERVAL: Duration = Duration::from_micros(50);
-/// The initial wall-clock time of a cluster: 2024-01-01.
-const WALL_EPOCH: i64 = 1_704_067_200_000;
 /// The listener for clients that use SASL.
 pub(crate) const SASL_LISTENER: &str = "SASL_PLAINTEXT=127.0.0.1:0";
-/// The number of trace events to retain.
-const TRACE_CAPACITY: usize = 1 << 20;
 
 /// A backend for a served cluster whose clock the scenario controls.
 pub struct LockstepBackend {
@@ -37,7 +32,9 @@ pub struct LockstepBackend {
     mirror: Mirror,
     observed: Observed,
     sockets: Sockets,
-    admin: LockstepAdmin,
+    /// The clients of administrative steps. They bypass ACLs, on connections without sockets.
+    admin_clients: SortedSet<u32>,
+    admin: DirectConnections,
     /// The addresses of the SASL listener, if there is one.
     sasl_addresses: Vec<String>,
     /// The clients that use SASL, and each client's connection to each broker.
@@ -54,29 +51,12 @@ enum ClusterControl {
 
 /// Returns the world settings for a run.
 fn settings(setup: &RunSetup<'_>) -> WorldSettings {
-    let cluster = setup.cluster;
-    let broker = |id: i32| BrokerSpec {
-        node: NodeId(id),
-        host: StrBytes::from_static_str("127.0.0.1"),
-        port: 0,
-        rack: cluster.racks.get(&NodeId(id)).map(|rack| StrBytes::from(rack.clone())),
-    };
-    WorldSettings {
-        seed: setup.seed,
-        brokers: cluster.brokers.iter().map(|id| broker(id.0)).collect(),
-        controllers: cluster.controllers.clone(),
-        combined: cluster.combined.clone(),
-        config: cluster.configs.clone(),
-        link: LinkSettings {
-            latency: cluster.latency + setup.link_delay.latency,
-            jitter: cluster.jitter + setup.link_delay.jitter,
-        },
-        wall_epoch: WallTime(WALL_EPOCH),
-        trace_capacity: TRACE_CAPACITY,
-        kafka_version: cluster.release,
-        legacy_behaviors: cluster.legacy,
-        ..WorldSettings::default()
+    let mut settings = setup.cluster.world_settings(setup.seed, setup.link_delay);
+    for broker in &mut settings.brokers {
+        broker.host = StrBytes::from_static_str("127.0.0.1");
+        broker.port = 0;
     }
+    settings
 }
 
 impl ClusterControl {
@@ -147,7 +127,8 @@ impl LockstepBackend {
             mirror,
             observed,
             sockets,
-            admin: LockstepAdmin::default(),
+            admin_clients: SortedSet::new(),
+            admin: DirectConnections::starting_at(RemoteControlClient::FIRST_ADMIN_CONNECTION),
             sasl_addresses,
             sasl_clients,
             open,
@@ -185,7 +166,7 @@ impl LockstepBackend {
             MirrorMessage::Inputs(bytes) => {
                 let fed = self.mirror.feed(bytes, |input, outputs| {
                     self.observed.observe(input, outputs);
-                    self.admin.observe(outputs);
+                    complete_requests(&mut self.admin, outputs);
                 });
                 if let Err(error) = fed {
                     self.fail(error.to_string());
@@ -217,7 +198,6 @@ impl LockstepBackend {
 
     /// Advances the cluster to `at`, applies `input`, and waits for the mirror to catch up.
     fn advance_to(&mut self, at: Timestamp, input: Input) {
-        let input = input;
         match &mut self.control {
             ClusterControl::InProcess { server, .. } => server.play(at, input),
             ClusterControl::Remote(client) => {
@@ -300,7 +280,7 @@ impl LockstepBackend {
         broker: NodeId,
         request: (ApiKey, i16, Request),
     ) {
-        if let Some(input) = self.admin.connect(client, broker) {
+        if let Some(input) = self.admin.connect(client, broker, IN_PROCESS_HOST, None) {
             self.advance_to(self.now(), input);
         }
         let client_id = self.sockets.client_id(client).unwrap_or("klamm");
@@ -320,7 +300,7 @@ impl LockstepBackend {
         request: &Request,
     ) -> bool {
         let address = self.address(client, broker);
-        self.observed.expected = Some(correlation_id(ticket));
+        self.observed.expected = Some(ticket.correlation_id());
         let started_at = Instant::now();
         while self.problems.is_empty() {
             let sent =
@@ -367,6 +347,25 @@ fn ticket(correlation_id: i32) -> Option<Ticket> {
     u64::try_from(correlation_id).ok().map(Ticket)
 }
 
+/// Completes the requests of `connections` from the mirror's outputs.
+fn complete_requests(connections: &mut DirectConnections, outputs: &[Output]) {
+    for output in outputs {
+        match output {
+            Output::Response { connection, correlation_id, response, .. } => {
+                let outcome = || RequestOutcome::Response(Box::new(response.clone()));
+                connections.complete(*connection, *correlation_id, outcome);
+            }
+            Output::NoResponse { connection, correlation_id } => {
+                connections.complete(*connection, *correlation_id, || RequestOutcome::NoResponse);
+            }
+            Output::Close { connection } | Output::Damaged { connection, .. } => {
+                connections.on_closed(*connection)
+            }
+            _ => {}
+        }
+    }
+}
+
 impl Transport for LockstepBackend {
     fn now(&self) -> Timestamp {
         self.mirror.world().now()
@@ -378,7 +377,7 @@ impl Transport for LockstepBackend {
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let ticket = self.sockets.ticket();
-        if self.admin.clients.contains(&client) {
+        if self.admin_clients.contains(&client) {
             self.send_as_admin(ticket, client, broker, (key, version, request));
         } else if self.send_until_received(ticket, client, broker, (key, version), &request) {
             if let Some(connection) = self.observed.last_connection.take() {
@@ -399,7 +398,7 @@ impl Transport for LockstepBackend {
         if let Some(input) = self.admin.cancel(ticket) {
             return self.advance_to(self.now(), input);
         }
-        let connection = self.observed.received.get(&correlation_id(ticket)).copied();
+        let connection = self.observed.received.get(&ticket.correlation_id()).copied();
         let connection = connection.filter(|_| self.sockets.is_waiting(ticket));
         self.sockets.cancel(ticket);
         let started_at = Instant::now();
@@ -467,7 +466,7 @@ impl Backend for LockstepBackend {
     fn use_admin_access(&mut self, client: u32, has_connection_limit: bool) -> bool {
         let is_needed = has_connection_limit || self.has_authorizer();
         if is_needed {
-            self.admin.clients.insert(client);
+            self.admin_clients.insert(client);
         }
         is_needed
     }

@@ -144,7 +144,7 @@ impl Sockets {
         request: &Request,
     ) -> Option<()> {
         self.poll_with(client, broker);
-        let correlation_id = correlation_id(ticket);
+        let correlation_id = ticket.correlation_id();
         let name = self.names.get(&client).cloned().unwrap_or_else(|| DEFAULT_CLIENT_ID.to_owned());
         let header = RequestHeader {
             api_key: key,
@@ -370,9 +370,4 @@ impl Connection {
         }
         Ok(())
     }
-}
-
-/// Returns the correlation id for a ticket.
-pub(crate) const fn correlation_id(ticket: Ticket) -> i32 {
-    (ticket.0 & 0x7fff_ffff) as i32
 }

@@ -23,6 +23,13 @@ pub const DEFAULT_CLIENT_ID: &str = "klamm";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
+impl Ticket {
+    /// Returns the correlation id of the request, which is therefore unique across clients.
+    pub const fn correlation_id(self) -> i32 {
+        (self.0 & 0x7fff_ffff) as i32
+    }
+}
+
 /// The outcome of a request.
 #[derive(Debug, Clone)]
 pub enum RequestOutcome {

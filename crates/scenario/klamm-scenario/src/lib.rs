@@ -33,8 +33,8 @@ pub use run::Progress;
 pub use run::analyzed::{AnalyzedRun, FailedStep, run_analyzed};
 pub use run::step_error::error_names;
 pub use run::{
-    Ending, Experiments, IncrementalRunner, OpenError, OpenOptions, Options, PartialReports, Played,
-    Requirement, RunSetup, Session, ShortLoad, SimulatedBackend, StateDetail,
+    DirectConnections, Ending, Experiments, IncrementalRunner, OpenError, OpenOptions, Options,
+    PartialReports, Played, Requirement, RunSetup, Session, ShortLoad, SimulatedBackend, StateDetail,
 };
 pub use syntax::parse;
 pub use timeline::{Timeline, records_per_log};

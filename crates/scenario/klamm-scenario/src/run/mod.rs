@@ -12,6 +12,7 @@ mod connection_limit;
 mod consumer;
 mod coordinators;
 mod current_step;
+mod direct;
 mod dispatch;
 mod epochs;
 mod fates;
@@ -89,6 +90,7 @@ use crate::report::{ClientResult, Failure, Report, RequestResult, Summary, Timel
 use crate::step::{AdminOp, Step, When};
 
 pub use self::current_step::Progress;
+pub use self::direct::DirectConnections;
 pub use self::incremental::{IncrementalRunner, PartialReports};
 pub use self::open::{OpenError, OpenOptions};
 pub use self::play::{Ending, Played, ShortLoad};

@@ -8,10 +8,11 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::observer::Observer as WorldObserver;
 use klamm_world::{
-    BrokerSpec, CapturedMessage, ClientRequest, Command, IdleClose, Input, LinkSettings, Output,
-    ResponseCorruption, World, WorldSettings,
+    BrokerSpec, CapturedMessage, Command, IdleClose, Input, LinkSettings, Output, ResponseCorruption, World,
+    WorldSettings,
 };
 
+use super::direct::DirectConnections;
 use super::observer::Observer;
 use crate::backend::{Backend, DEFAULT_CLIENT_ID, RequestOutcome, Ticket, Transport};
 use crate::plan::{ClusterSpec, SASL_LISTENER};
@@ -23,9 +24,38 @@ const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The time between two checks for `connections.max.idle.ms`, as in Kafka's network threads.
 const CONNECTION_CHECK_INTERVAL: Duration = Duration::from_millis(300);
 /// The first connection id for an existing world, higher than any that it has used.
-const FIRST_CONNECTION: u64 = 1 << 48;
+const FIRST_CONNECTION: ConnectionId = ConnectionId(1 << 48);
 /// The initial wall-clock time of a world: 2024-01-01.
 const WALL_EPOCH: i64 = 1_704_067_200_000;
+
+impl ClusterSpec {
+    /// Returns the settings of this cluster's world. `extra` adds to the delay of its links.
+    pub fn world_settings(&self, seed: u64, extra: LinkSettings) -> WorldSettings {
+        let link = LinkSettings { latency: self.latency + extra.latency, jitter: self.jitter + extra.jitter };
+        WorldSettings {
+            seed,
+            brokers: self
+                .brokers
+                .iter()
+                .map(|&NodeId(id)| BrokerSpec {
+                    node: NodeId(id),
+                    host: StrBytes::from_static_str("localhost"),
+                    port: u16::try_from(id.saturating_add(9091)).unwrap_or(9092),
+                    rack: self.racks.get(&NodeId(id)).map(|rack| StrBytes::from(rack.clone())),
+                })
+                .collect(),
+            controllers: self.controllers.clone(),
+            combined: self.combined.clone(),
+            config: self.configs.clone(),
+            link,
+            wall_epoch: WallTime(WALL_EPOCH),
+            trace_capacity: TRACE_CAPACITY,
+            kafka_version: self.release,
+            legacy_behaviors: self.legacy,
+            ..WorldSettings::default()
+        }
+    }
+}
 
 /// A backend that runs a world in simulated time.
 #[derive(Debug)]
@@ -37,11 +67,8 @@ pub struct SimulatedBackend {
     sasl_clients: SortedSet<u32>,
     /// The clients of administrative steps that bypass the authorizer.
     admin_clients: SortedSet<u32>,
-    connections: SortedMap<(u32, NodeId), ConnectionId>,
-    next_connection: u64,
+    connections: DirectConnections,
     next_ticket: u64,
-    open: SortedMap<(ConnectionId, i32), Ticket>,
-    responses: SortedMap<Ticket, RequestOutcome>,
     /// Unexpected problems, such as a node that failed to start or a world that stalled.
     problems: Vec<String>,
     /// The errors of rejected faults.
@@ -55,31 +82,8 @@ pub struct SimulatedBackend {
 
 impl SimulatedBackend {
     pub(crate) fn new(cluster: &ClusterSpec, seed: u64, extra: LinkSettings) -> Self {
-        let link =
-            LinkSettings { latency: cluster.latency + extra.latency, jitter: cluster.jitter + extra.jitter };
-        let settings = WorldSettings {
-            seed,
-            brokers: cluster
-                .brokers
-                .iter()
-                .map(|&NodeId(id)| BrokerSpec {
-                    node: NodeId(id),
-                    host: StrBytes::from_static_str("localhost"),
-                    port: u16::try_from(id.saturating_add(9091)).unwrap_or(9092),
-                    rack: cluster.racks.get(&NodeId(id)).map(|rack| StrBytes::from(rack.clone())),
-                })
-                .collect(),
-            controllers: cluster.controllers.clone(),
-            combined: cluster.combined.clone(),
-            config: cluster.configs.clone(),
-            link,
-            wall_epoch: WallTime(WALL_EPOCH),
-            trace_capacity: TRACE_CAPACITY,
-            kafka_version: cluster.release,
-            legacy_behaviors: cluster.legacy,
-            ..WorldSettings::default()
-        };
-        Self { next_connection: 0, ..Self::from_world(World::new(settings, SortedMap::new())) }
+        let world = World::new(cluster.world_settings(seed, extra), SortedMap::new());
+        Self { connections: DirectConnections::default(), ..Self::from_world(world) }
     }
 
     /// Wraps an existing world. Its external clients stop making progress.
@@ -89,11 +93,8 @@ impl SimulatedBackend {
             names: SortedMap::new(),
             sasl_clients: SortedSet::new(),
             admin_clients: SortedSet::new(),
-            connections: SortedMap::new(),
-            next_connection: FIRST_CONNECTION,
+            connections: DirectConnections::starting_at(FIRST_CONNECTION),
             next_ticket: 0,
-            open: SortedMap::new(),
-            responses: SortedMap::new(),
             problems: Vec::new(),
             rejected_faults: Vec::new(),
             next_idle_check_at: Timestamp::ZERO,
@@ -113,10 +114,7 @@ impl SimulatedBackend {
             sasl_clients: self.sasl_clients.clone(),
             admin_clients: self.admin_clients.clone(),
             connections: self.connections.clone(),
-            next_connection: self.next_connection,
             next_ticket: self.next_ticket,
-            open: self.open.clone(),
-            responses: self.responses.clone(),
             problems: self.problems.clone(),
             rejected_faults: self.rejected_faults.clone(),
             next_idle_check_at: self.next_idle_check_at,
@@ -152,9 +150,9 @@ impl SimulatedBackend {
     /// Returns the `client.id` of each open connection of a named client.
     pub fn client_ids(&self) -> SortedMap<ConnectionId, String> {
         let mut ids = SortedMap::new();
-        for ((client, _), connection) in &self.connections {
-            if let Some(name) = self.names.get(client) {
-                ids.insert(*connection, name.clone());
+        for (connection, client) in self.connections.clients() {
+            if let Some(name) = self.names.get(&client) {
+                ids.insert(connection, name.clone());
             }
         }
         ids
@@ -193,8 +191,8 @@ impl SimulatedBackend {
         let mut closed = Vec::new();
         self.world.close_idle_connections(&mut closed, out);
         for close in closed {
-            let owner = self.connections.iter().find(|(_, open)| **open == close.connection);
-            let name = owner.and_then(|((client, _), _)| self.names.get(client).cloned());
+            let owner = self.connections.clients().find(|(open, _)| *open == close.connection);
+            let name = owner.and_then(|(_, client)| self.names.get(&client).cloned());
             self.idle_closes.push((close, name));
         }
     }
@@ -221,13 +219,15 @@ impl SimulatedBackend {
         for output in out {
             match output {
                 Output::Response { connection, correlation_id, response, .. } => {
-                    self.complete(connection, correlation_id, RequestOutcome::Response(Box::new(response)));
+                    self.connections.complete(connection, correlation_id, || {
+                        RequestOutcome::Response(Box::new(response))
+                    });
                 }
                 Output::NoResponse { connection, correlation_id } => {
-                    self.complete(connection, correlation_id, RequestOutcome::NoResponse);
+                    self.connections.complete(connection, correlation_id, || RequestOutcome::NoResponse);
                 }
                 Output::Damaged { connection, damage: ResponseCorruption::Truncate { .. }, .. }
-                | Output::Close { connection } => self.on_closed(connection),
+                | Output::Close { connection } => self.connections.on_closed(connection),
                 Output::NodeFailed { node, message } => {
                     self.problems.push(format!("node {node} failed: {message}"))
                 }
@@ -235,19 +235,6 @@ impl SimulatedBackend {
                 Output::Stalled(stall) => self.problems.push(stall.to_string()),
                 _ => {}
             }
-        }
-    }
-
-    fn complete(&mut self, connection: ConnectionId, correlation_id: i32, outcome: RequestOutcome) {
-        if let Some(ticket) = self.open.remove(&(connection, correlation_id)) {
-            self.responses.insert(ticket, outcome);
-        }
-    }
-
-    fn on_closed(&mut self, connection: ConnectionId) {
-        self.connections.retain(|_, open| *open != connection);
-        for (_, ticket) in self.open.take_if(|(used, _), _| *used == connection) {
-            self.responses.insert(ticket, RequestOutcome::Disconnected);
         }
     }
 }
@@ -264,61 +251,32 @@ impl Transport for SimulatedBackend {
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let ticket = Ticket(self.next_ticket);
         self.next_ticket += 1;
-        // The ticket doubles as the correlation id, which is therefore unique across clients.
-        let correlation_id = i32::try_from(ticket.0 & 0x7fff_ffff).unwrap_or_default();
-        let connection = match self.connections.get(&(client, broker)) {
-            Some(connection) => *connection,
-            None => {
-                let connection = ConnectionId(self.next_connection);
-                self.next_connection += 1;
-                self.connections.insert((client, broker), connection);
-                self.open.insert((connection, correlation_id), ticket);
-                let host = if self.admin_clients.contains(&client) { IN_PROCESS_HOST } else { "127.0.0.1" };
-                self.input(Input::Connect {
-                    connection,
-                    broker,
-                    host: host.into(),
-                    login: self
-                        .sasl_clients
-                        .contains(&client)
-                        .then_some(StrBytes::from_static_str(SASL_LISTENER)),
-                });
-                if !self.connections.contains_key(&(client, broker)) {
-                    return ticket;
-                }
-                connection
-            }
-        };
-        self.open.insert((connection, correlation_id), ticket);
-        self.input(Input::Request(ClientRequest {
-            connection,
-            correlation_id,
-            api_key: key,
-            api_version: version,
-            client_id: Some(StrBytes::from(
-                self.names.get(&client).cloned().unwrap_or_else(|| DEFAULT_CLIENT_ID.to_owned()),
-            )),
-            request,
-            inspected: None,
-        }));
+        let host = if self.admin_clients.contains(&client) { IN_PROCESS_HOST } else { "127.0.0.1" };
+        let login = self.sasl_clients.contains(&client).then_some(StrBytes::from_static_str(SASL_LISTENER));
+        if let Some(input) = self.connections.connect(client, broker, host, login) {
+            self.input(input);
+        }
+        let client_id = self.names.get(&client).map_or(DEFAULT_CLIENT_ID, String::as_str);
+        if let Some(input) =
+            self.connections.request(ticket, (client, broker), client_id, (key, version, request))
+        {
+            self.input(input);
+        }
         ticket
     }
 
     fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.responses.remove(&ticket)
+        self.connections.take_response(ticket)
     }
 
     fn cancel(&mut self, ticket: Ticket) {
-        let connection =
-            self.open.iter().find(|(_, open)| **open == ticket).map(|((connection, _), _)| *connection);
-        if let Some(connection) = connection {
-            self.on_closed(connection);
-            self.input(Input::Disconnect { connection });
+        if let Some(input) = self.connections.cancel(ticket) {
+            self.input(input);
         }
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
-        self.connections.get(&(client, broker)).map(|connection| connection.0)
+        self.connections.connection(client, broker).map(|connection| connection.0)
     }
 
     fn brokers(&self) -> Vec<NodeId> {

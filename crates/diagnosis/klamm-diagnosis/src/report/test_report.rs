@@ -145,7 +145,7 @@ pub(crate) struct ReportStart<'a> {
 }
 
 /// The contents of a failed test's report.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub struct TestReport<'a> {
     name: &'a str,
     recording: &'a [u8],
@@ -162,20 +162,8 @@ pub struct TestReport<'a> {
 
 impl<'a> TestReport<'a> {
     /// Creates the report of the named test.
-    pub const fn new(name: &'a str, recording: &'a [u8]) -> Self {
-        Self {
-            name,
-            recording,
-            failure_message: None,
-            failure_source: None,
-            actions: None,
-            since: 0,
-            schemas: None,
-            exploration_file: None,
-            command: &[],
-            secrets: None,
-            token: None,
-        }
+    pub fn new(name: &'a str, recording: &'a [u8]) -> Self {
+        Self { name, recording, ..Self::default() }
     }
 
     /// Sets the failure message, and the line at which the test failed.

@@ -61,7 +61,7 @@ pub struct Report {
 }
 
 /// A timeline entry: one step, or one event of a run without a scenario.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct TimelineEntry {
     /// The time at which the step finished, relative to the first step.
     pub at: Duration,
@@ -95,30 +95,6 @@ pub struct TimelineEntry {
     pub trace: Vec<TraceEvent>,
     /// The cluster state after the step.
     pub state: State,
-}
-
-impl TimelineEntry {
-    /// Creates an entry for a failure before the first step.
-    pub(crate) fn failed(failure: Failure) -> Self {
-        Self {
-            at: Duration::ZERO,
-            started_at: Timestamp::ZERO,
-            line: 0,
-            text: String::new(),
-            block: Vec::new(),
-            is_event: false,
-            is_note: false,
-            is_expectation: false,
-            client_results: Vec::new(),
-            record_changes: Vec::new(),
-            record_results: Vec::new(),
-            changes: Vec::new(),
-            blocked: Vec::new(),
-            failures: vec![failure],
-            trace: Vec::new(),
-            state: State::default(),
-        }
-    }
 }
 
 /// A line that describes a result that a client received.

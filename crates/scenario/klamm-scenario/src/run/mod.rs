@@ -231,7 +231,9 @@ pub(crate) fn run_in<T: Backend>(
                 execute_run(&lines, run, runner, &mut report)
                     .map_err(|error| ScenarioErrors::new(file, text, vec![error]))?;
             }
-            Err(message) => report.entries.push(TimelineEntry::failed(setup_failure(message))),
+            Err(message) => report
+                .entries
+                .push(TimelineEntry { failures: vec![setup_failure(message)], ..TimelineEntry::default() }),
         }
         reports.push(report);
     }

@@ -207,20 +207,12 @@ impl Timeline {
         TimelineEntry {
             at: self.last_entry_at.since(self.started_at),
             started_at: self.started_at,
-            line: 0,
             text,
-            block: Vec::new(),
             is_event: true,
-            is_note: false,
-            is_expectation: false,
             client_results: client_lines,
-            record_changes: Vec::new(),
-            record_results: Vec::new(),
-            changes: Vec::new(),
-            blocked: Vec::new(),
-            failures: Vec::new(),
             trace,
             state: State::of_partitions(world, partitions, max_records),
+            ..TimelineEntry::default()
         }
     }
 }

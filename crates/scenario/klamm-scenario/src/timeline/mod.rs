@@ -36,7 +36,7 @@ const MAX_RECORDS_PER_LOG: usize = 50;
 const MAX_RECORDS_TOTAL: usize = 1_000;
 
 /// Turns a cluster's activity into timeline entries.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Timeline {
     started_at: Timestamp,
     is_up: bool,
@@ -63,21 +63,6 @@ struct Headline {
 }
 
 impl Timeline {
-    /// Creates a timeline for a cluster that is about to start.
-    pub fn new() -> Self {
-        Self {
-            started_at: Timestamp::ZERO,
-            is_up: false,
-            last_entry_at: Timestamp::ZERO,
-            entry_count: 0,
-            events: PendingEvents::default(),
-            headline: None,
-            stalled_since: SortedMap::new(),
-            clients: ClientActivity::default(),
-            selection: PartitionSelection::default(),
-        }
-    }
-
     /// Creates a timeline for a cluster that is already running, and returns it with its first
     /// entry.
     pub fn attach(world: &World) -> (Self, TimelineEntry) {
@@ -86,7 +71,7 @@ impl Timeline {
 
     /// Like [`Timeline::attach`], with only the selected partitions in each entry's state.
     pub fn attach_to(world: &World, selection: PartitionSelection) -> (Self, TimelineEntry) {
-        let mut timeline = Self { is_up: true, selection, ..Self::new() };
+        let mut timeline = Self { is_up: true, selection, ..Self::default() };
         let entry = timeline.create_entry(world, "Initial state".to_owned());
         (timeline, entry)
     }
@@ -214,12 +199,6 @@ impl Timeline {
             state: State::of_partitions(world, partitions, max_records),
             ..TimelineEntry::default()
         }
-    }
-}
-
-impl Default for Timeline {
-    fn default() -> Self {
-        Self::new()
     }
 }
 

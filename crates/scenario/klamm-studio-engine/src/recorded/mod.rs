@@ -68,7 +68,8 @@ impl RecordedRun {
         let mut checkpoints = vec![current.fork().map_err(|error| error.to_string())?];
         current.replay.world_mut().subscribe(Clients::External);
 
-        let (mut timeline, mut entries, mut stride) = (Timeline::new(), BoundedTimeline::default(), STRIDE);
+        let (mut timeline, mut entries, mut stride) =
+            (Timeline::default(), BoundedTimeline::default(), STRIDE);
         let (mut notes, mut clients) = (Vec::new(), Vec::<String>::new());
         // A broker's log cannot be read while it is down, so the logs are followed throughout.
         let mut history = RunHistory::default();

@@ -81,29 +81,14 @@ pub(crate) enum ResponseFormat {
 
 /// Creates a route that takes only path parameters and returns JSON.
 pub(crate) fn get<A: Serialize + JsonSchema>(
-    (method, path): (&'static str, &'static str),
+    endpoint: (&'static str, &'static str),
     name: &'static str,
     doc: &'static str,
     run: impl Fn(&HostedCluster, &ApiRequest) -> Result<A, ApiError> + Send + Sync + 'static,
 ) -> Route {
-    let run = move |hosted: &HostedCluster, request: &ApiRequest| {
-        // Reject all query and body fields, so that a typo does not go unnoticed.
-        request.query::<NoFields>()?;
-        request.body::<NoFields>(None)?;
-        json(run(hosted, request)?)
-    };
-    Route {
-        method,
-        path,
-        name,
-        doc,
-        query: None,
-        body: None,
-        text_field: None,
-        max_body: MAX_BODY,
-        format: ResponseFormat::Json(|generator| generator.subschema_for::<A>()),
-        run: Box::new(run),
-    }
+    // Reject all query and body fields, so that a typo does not go unnoticed.
+    let run = move |hosted: &HostedCluster, request: &ApiRequest, NoFields {}| run(hosted, request);
+    Route { body: None, ..post(endpoint, name, doc, None, run) }
 }
 
 /// Creates a route that takes a body and returns JSON.
@@ -145,6 +130,17 @@ pub(crate) fn body<B: DeserializeOwned + JsonSchema>(
         format,
         run: Box::new(run),
     }
+}
+
+/// Creates a route that takes query parameters and returns JSON.
+pub(crate) fn query_json<Q: DeserializeOwned + JsonSchema, A: Serialize + JsonSchema>(
+    endpoint: (&'static str, &'static str),
+    name: &'static str,
+    doc: &'static str,
+    run: impl Fn(&HostedCluster, &ApiRequest, Q) -> Result<A, ApiError> + Send + Sync + 'static,
+) -> Route {
+    let format = ResponseFormat::Json(|generator| generator.subschema_for::<A>());
+    query(endpoint, name, doc, format, move |hosted, request, query| json(run(hosted, request, query)?))
 }
 
 /// Creates a route that takes query parameters and whose handler builds the reply.

@@ -13,7 +13,7 @@ use super::topics;
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
 use crate::request::ApiRequest;
-use crate::route::{ResponseFormat, Route, json, query};
+use crate::route::{Route, query_json};
 
 /// The subject to explain: a partition, a group, a transactional id, a client, the leaders or a
 /// trace event.
@@ -201,12 +201,11 @@ fn explain_event(server: &Server, id: EventId) -> Result<Why, ApiError> {
 }
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![query(
+    vec![query_json(
         ("GET", "/v1/why"),
         "why",
         "Explains the current state of a partition, a group, a transaction, a client or the leaders, or the causes of a trace event, in plain \
          sentences.",
-        ResponseFormat::Json(|generator| generator.subschema_for::<Why>()),
-        |hosted, _, params: ExplainQuery| json(params.explain(hosted)?),
+        |hosted, _, params: ExplainQuery| params.explain(hosted),
     )]
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
-use crate::route::{ResponseFormat, Route, json, post, query};
+use crate::route::{Route, post, query_json};
 
 /// The faults for one run of an explored test.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -85,13 +85,12 @@ pub(super) fn routes() -> Vec<Route> {
                 exploration(hosted, ExplorationQuery::default())
             },
         ),
-        query(
+        query_json(
             ("GET", "/v1/exploration"),
             "exploration",
             "Returns the faults that have fired in this run, and the tokens of those to try in further \
              runs.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Exploration>()),
-            |hosted, _, query| json(exploration(hosted, query)?),
+            |hosted, _, query| exploration(hosted, query),
         ),
         post(
             ("POST", "/v1/exploration/replay"),

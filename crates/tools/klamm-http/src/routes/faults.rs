@@ -9,7 +9,7 @@ use super::steps::{Script, check_injected, invalid_steps_error};
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
 use crate::request::ApiRequest;
-use crate::route::{Reply, ResponseFormat, Route, get, json, post, query};
+use crate::route::{Route, get, post, query_json};
 use crate::{grammar, wait};
 
 /// A step that injects a fault.
@@ -84,13 +84,13 @@ pub(super) fn wait_until_fired(
     request: &ApiRequest,
     query: &FiredQuery,
     status: impl Fn() -> Result<(FaultStatus, Option<String>), ApiError>,
-) -> Result<Reply, ApiError> {
+) -> Result<Fault, ApiError> {
     let wait = wait::parse(query.times.unwrap_or(1), query.timeout.as_deref())?;
-    json(wait::run(wait, request, |elapsed| {
+    wait::run(wait, request, |elapsed| {
         let (fault, reason) = status()?;
         let has_fired = wait.poll_fault(&fault, reason.as_deref(), elapsed).map_err(wait::timeout_error)?;
         Ok(has_fired.then(|| Fault::from(fault)))
-    })?)
+    })
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -132,11 +132,10 @@ pub(super) fn routes() -> Vec<Route> {
             "Returns a fault, including how often it has fired and how many messages it holds.",
             fault,
         ),
-        query(
+        query_json(
             ("GET", "/v1/faults/{fault}/fired"),
             "waitUntilFired",
             "Waits until a fault has fired, and returns it.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Fault>()),
             |hosted, request, query: FiredQuery| {
                 let server = hosted.running_server()?;
                 let id = FaultId(fault(hosted, request)?.id);

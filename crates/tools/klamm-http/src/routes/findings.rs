@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::error::ApiError;
-use crate::route::{ResponseFormat, Route, get, json, query};
+use crate::route::{Route, get, query_json};
 
 /// The selection of findings.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -54,12 +54,11 @@ pub(super) fn routes() -> Vec<Route> {
             Ok(ClearedFindings { event: server.findings_start().0 })
         },
     );
-    let findings = query(
+    let findings = query_json(
         ("GET", "/v1/findings"),
         "findings",
         "Returns what happened to the clients' records, such as lost, duplicated, skipped and \
          redelivered ones, and the faults that fired. Requires `klamm serve --report`.",
-        ResponseFormat::Json(|generator| generator.subschema_for::<Findings>()),
         |hosted, _, FindingsQuery { allow, current_test }| {
             let allowed = allow.iter().flat_map(|kinds| kinds.split(',')).filter(|kind| !kind.is_empty());
             let allowed: Result<Vec<FindingKind>, _> = allowed.map(str::parse).collect();
@@ -74,7 +73,7 @@ pub(super) fn routes() -> Vec<Route> {
                 .map_err(|error| ApiError::conflict("RECORDING_FAILED", error.to_string()))?;
             let (text, summary) = (analysis.to_string(), analysis.summary());
             let explanation = format!("{}\n{seed_hint}", analysis.explanation()).trim_start().to_owned();
-            json(Findings { text, summary, explanation, violations: analysis.violations(&allowed), analysis })
+            Ok(Findings { text, summary, explanation, violations: analysis.violations(&allowed), analysis })
         },
     );
     vec![findings, clear]

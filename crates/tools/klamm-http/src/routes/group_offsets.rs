@@ -24,7 +24,7 @@ use crate::hosted::HostedCluster;
 use crate::leader_log::LeaderLog;
 use crate::page::{MAX_LIMIT, Page, PageQuery};
 use crate::request::ApiRequest;
-use crate::route::{ResponseFormat, Route, json, post, query};
+use crate::route::{Route, post, query_json};
 use crate::wait;
 
 const LIST_OFFSETS: (ApiKey, i16) = (ApiKey::ListOffsets, 5);
@@ -303,14 +303,13 @@ fn offset_for_time(
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        query(
+        query_json(
             ("GET", "/v1/groups/{group}/lag"),
             "groupLag",
             "Returns a page of the partitions that a group is assigned or has committed offsets for, \
              with their lag.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Page<PartitionLag>>()),
             |hosted, request, query: LagQuery| {
-                json(hosted.server().inspect(|world| partition_lags(world, request.path_param(0), query))?)
+                hosted.server().inspect(|world| partition_lags(world, request.path_param(0), query))
             },
         ),
         post(

@@ -2,7 +2,7 @@
 
 use hyper::StatusCode;
 use klamm_common::NodeId;
-use klamm_diagnosis::report::views::{Measured, Metric};
+use klamm_diagnosis::report::views::Measured;
 use klamm_world::{MetricError, NodeRole, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use crate::error::ApiError;
 use crate::hosted::HostedCluster;
 use crate::prometheus_format::{Exposition, PROMETHEUS_CONTENT_TYPE};
 use crate::request::ApiRequest;
-use crate::route::{NoFields, Reply, ResponseFormat, Route, get, query};
+use crate::route::{NoFields, Reply, ResponseFormat, Route, get, query, query_json};
 
 /// A scrape target in the format of Prometheus HTTP service discovery.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -166,31 +166,29 @@ pub(super) fn routes() -> Vec<Route> {
              not running.",
             node_metrics,
         ),
-        query(
+        query_json(
             ("GET", "/v1/metrics"),
             "allMetrics",
             "Lists all metrics that currently have a value, by their Kafka names.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Vec<Metric>>()),
             |hosted, _, MetricsQuery { names }: MetricsQuery| {
                 let mut metrics = hosted.server().inspect(klamm_diagnosis::report::views::metrics);
                 if let Some(names) = names {
                     metrics.retain(|metric| names.split(',').any(|name| name == metric.name));
                 }
-                crate::route::json(metrics)
+                Ok(metrics)
             },
         ),
-        query(
+        query_json(
             ("GET", "/v1/metrics/{metric}"),
             "metric",
             "Returns a metric by its Kafka name, such as `UnderReplicatedPartitions` or \
              `MessagesInPerSec,topic=orders`.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Measured>()),
             |hosted, request, filter: MetricQuery| {
                 let measured = hosted
                     .server()
                     .inspect(|world| world.metric(request.path_param(0), filter.node.map(NodeId)));
                 let measured = measured.map_err(|error| to_api_error(&error))?;
-                crate::route::json(Measured::from(measured))
+                Ok(Measured::from(measured))
             },
         ),
     ]

@@ -15,7 +15,7 @@ use super::nodes::addresses;
 use crate::instance::Instance;
 use crate::leader_log::LeaderLog;
 use crate::page::{MAX_LIMIT, Page, PageQuery};
-use crate::route::{ResponseFormat, Route, get, json, query};
+use crate::route::{ResponseFormat, Route, get, json, query, query_json};
 
 /// The state of the cluster, and how clients connect to it.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -239,31 +239,29 @@ pub(super) fn routes() -> Vec<Route> {
                 Ok(instance.server.inspect(|world| Overview::new(&instance, hosted.keeps_recording(), world)))
             },
         ),
-        query(
+        query_json(
             ("GET", "/v1/overview/topics"),
             "topicSummaries",
             "Returns a page of topics with their size and health, sorted by name.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Page<TopicSummary>>()),
             |hosted, _, TopicsQuery { contains, internal, skip, limit }: TopicsQuery| {
-                json(hosted.running_server()?.inspect(|world| {
+                hosted.running_server()?.inspect(|world| {
                     let mut topics = Vec::from_iter(world.topics());
                     topics.retain(|(name, _)| internal || !is_internal_topic(name));
                     topics.retain(|(name, _)| has_part(name, contains.as_deref()));
                     PageQuery { skip, limit }.select(topics, |topic| Some(TopicSummary::new(world, topic)))
-                })?)
+                })
             },
         ),
-        query(
+        query_json(
             ("GET", "/v1/overview/groups"),
             "groupSummaries",
             "Returns a page of groups with their state and total lag, sorted by id.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Page<GroupSummary>>()),
             |hosted, _, GroupsQuery { contains, skip, limit }: GroupsQuery| {
-                json(hosted.running_server()?.inspect(|world| {
+                hosted.running_server()?.inspect(|world| {
                     let mut groups = Vec::from_iter(world.groups());
                     groups.retain(|(id, _)| has_part(id, contains.as_deref()));
                     PageQuery { skip, limit }.select(groups, |group| Some(GroupSummary::new(world, group)))
-                })?)
+                })
             },
         ),
     ]

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::topics::partition;
 use super::waits;
 use crate::error::ApiError;
-use crate::route::{ResponseFormat, Route, json, query};
+use crate::route::{Route, query_json};
 use crate::{grammar, wait};
 
 /// The default maximum number of records to return.
@@ -36,11 +36,10 @@ struct RecordsQuery {
 }
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![query(
+    vec![query_json(
         ("GET", "/v1/topics/{topic}/partitions/{partition}/records"),
         "records",
         "Returns the records in a replica's log, including those above the high watermark.",
-        ResponseFormat::Json(|generator| generator.subschema_for::<Vec<FullRecord>>()),
         |hosted, request, filter: RecordsQuery| {
             partition(hosted, request)?;
             let (topic, index) = (request.path_param(0), request.int_path_param(1, "the partition index")?);
@@ -70,7 +69,7 @@ pub(super) fn routes() -> Vec<Route> {
                 return Err(ApiError::conflict("REPLICA_NOT_AVAILABLE", message));
             };
             server.decode_records(topic, &mut records);
-            json(records.into_iter().map(FullRecord::from).collect::<Vec<_>>())
+            Ok(records.into_iter().map(FullRecord::from).collect::<Vec<_>>())
         },
     )]
 }

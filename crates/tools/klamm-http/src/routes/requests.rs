@@ -13,7 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::error::ApiError;
-use crate::route::{ResponseFormat, Route, json, query};
+use crate::route::{Route, query_json};
 use crate::{grammar, wait};
 
 /// The filters, which are named as in the `fault` step, and the wait.
@@ -147,12 +147,11 @@ impl From<history::SentRequest> for SentRequest {
 }
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![query(
+    vec![query_json(
         ("GET", "/v1/requests"),
         "requests",
         "Lists the matching requests that clients have sent in the current test, once there are at \
          least `count`. Requires `klamm serve --report`.",
-        ResponseFormat::Json(|generator| generator.subschema_for::<Vec<SentRequest>>()),
         |hosted, request, query: RequestsQuery| {
             let wait = wait::parse(query.count.unwrap_or(0), query.timeout.as_deref())?;
             let mut filter = query.into_filter()?;
@@ -162,7 +161,7 @@ pub(super) fn routes() -> Vec<Route> {
                 wait::check_running(&server)?;
                 poll(&server, wait, &filter, elapsed).map_err(list_error)
             })?;
-            json(Vec::from_iter(requests.into_iter().map(SentRequest::from)))
+            Ok(Vec::from_iter(requests.into_iter().map(SentRequest::from)))
         },
     )]
 }

@@ -2,16 +2,16 @@
 //! authentication and faults.
 
 use klamm_schema_registry::Registry;
-use klamm_schema_registry::view::{SubjectDetails, SubjectSummary};
+use klamm_schema_registry::view::SubjectDetails;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::overview::has_part;
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
-use crate::page::{MAX_LIMIT, Page, PageQuery};
+use crate::page::{MAX_LIMIT, PageQuery};
 use crate::request::ApiRequest;
-use crate::route::{ResponseFormat, Route, get, json, post, query};
+use crate::route::{Route, get, post, query_json};
 use crate::schemas::inspect_registry;
 
 /// The selection of subjects.
@@ -61,18 +61,17 @@ fn subject(hosted: &HostedCluster, request: &ApiRequest) -> Result<SubjectDetail
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        query(
+        query_json(
             ("GET", "/v1/subjects"),
             "subjects",
             "Returns a page of the Schema Registry's subjects, sorted by name. It is empty if the cluster \
              has no registry.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Page<SubjectSummary>>()),
             |hosted, _, SubjectsQuery { contains, skip, limit }: SubjectsQuery| {
                 let server = hosted.server();
                 let subjects = server.schema_registry().map(|it| it.inspect(Registry::subject_summaries));
                 let mut subjects = subjects.unwrap_or_default();
                 subjects.retain(|subject| has_part(&subject.name, contains.as_deref()));
-                json(PageQuery { skip, limit }.select(subjects, Some)?)
+                PageQuery { skip, limit }.select(subjects, Some)
             },
         ),
         get(

@@ -17,9 +17,9 @@ use super::topics::partition_count;
 use crate::broker_client::{BrokerClient, check_error, unexpected_response};
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
-use crate::page::{Page, PageQuery};
+use crate::page::PageQuery;
 use crate::request::ApiRequest;
-use crate::route::{ResponseFormat, Route, get, json, post, query};
+use crate::route::{Route, get, post, query_json};
 
 const DESCRIBE_CONFIGS: (ApiKey, i16) = (ApiKey::DescribeConfigs, 3);
 const ALTER_CONFIGS: (ApiKey, i16) = (ApiKey::IncrementalAlterConfigs, 1);
@@ -131,18 +131,17 @@ pub(super) fn routes() -> Vec<Route> {
             None,
             alter_configs,
         ),
-        query(
+        query_json(
             ("GET", "/v1/topics/{topic}/partitions"),
             "partitions",
             "Returns a page of a topic's partitions.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Page<Partition>>()),
             |hosted, request, page: PageQuery| {
                 let (topic, indexes) = (request.path_param(0), 0..partition_count(hosted, request)?);
-                json(hosted.server().inspect(|world| {
+                hosted.server().inspect(|world| {
                     let partition =
                         |index| Some(Partition::new(topic, index, &world.partition(topic, index)?));
                     page.select(indexes.collect(), partition)
-                })?)
+                })
             },
         ),
     ]

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::task::Poll;
 
 use klamm_diagnosis::explain::describe_wait;
-use klamm_diagnosis::report::views::{FullRecord, Group};
+use klamm_diagnosis::report::views::FullRecord;
 use klamm_server::{Cursor, RecordWait, WaitError, block_on};
 use klamm_world::LogRecord;
 use schemars::JsonSchema;
@@ -15,7 +15,7 @@ use super::groups::group;
 use crate::error::ApiError;
 use crate::hosted::{HostedCluster, cluster_dead_error};
 use crate::request::ApiRequest;
-use crate::route::{Reply, ResponseFormat, Route, json, post, query};
+use crate::route::{Reply, ResponseFormat, Route, post, query, query_json};
 use crate::{grammar, wait};
 
 /// The size of a piece of a streamed response.
@@ -132,31 +132,29 @@ pub(super) fn routes() -> Vec<Route> {
             None,
             poll,
         ),
-        query(
+        query_json(
             ("GET", "/v1/groups/{group}/consuming"),
             "waitUntilConsuming",
             "Waits until a group will receive the next record of every partition of a topic, and \
              returns the group.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Group>()),
             |hosted, request, query: ConsumingQuery| {
                 let (timeout, server) = (wait::timeout(query.timeout.as_deref())?, hosted.running_server()?);
                 run(
                     request,
                     server.wait_until_consuming(request.path_param(0), &query.topic, timeout, describe_wait),
                 )?;
-                json(group(hosted, request)?)
+                group(hosted, request)
             },
         ),
-        query(
+        query_json(
             ("GET", "/v1/groups/{group}/caught-up"),
             "waitUntilCaughtUp",
             "Waits until a group's committed offsets have passed every committed record, and returns \
              the group.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Group>()),
             |hosted, request, query: CaughtUpQuery| {
                 let (timeout, server) = (wait::timeout(query.timeout.as_deref())?, hosted.running_server()?);
                 run(request, server.wait_until_caught_up(request.path_param(0), timeout, describe_wait))?;
-                json(group(hosted, request)?)
+                group(hosted, request)
             },
         ),
     ]

@@ -82,7 +82,9 @@ const HANDLERS: &[(&str, Handler)] = &[
     ("faults", |proxied, _| json(proxied.faults())),
     ("fault", |proxied, api_request| json(Fault::from(proxied.fault(api_request)?))),
     ("waitUntilFired", |proxied, api_request| {
-        wait_until_fired(api_request, &api_request.query()?, || Ok((proxied.fault(api_request)?, None)))
+        json(wait_until_fired(api_request, &api_request.query()?, || {
+            Ok((proxied.fault(api_request)?, None))
+        })?)
     }),
     ("injectFault", |proxied, api_request| {
         let NewFault { step } = api_request.body(Some("step"))?;

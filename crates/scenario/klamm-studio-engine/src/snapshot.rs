@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, host_port};
-use klamm_diagnosis::report::views::{Clock, Event, Record, Snapshot, groups_with_lag, metrics};
+use klamm_diagnosis::report::views::{Clock, Cluster, Record, Snapshot, groups_with_lag, metrics};
 use klamm_world::World;
 use serde_json::{Value, json};
 
@@ -13,7 +13,7 @@ pub(crate) fn snapshot(world: &World, elapsed: Duration) -> Value {
     let brokers = world.settings().brokers.iter();
     let addresses: Vec<_> =
         brokers.map(|broker| (broker.node.0, host_port(&broker.host, broker.port))).collect();
-    let mut all = json!(Snapshot::new(world, &addresses));
+    let mut all = json!(Snapshot::new(world, Cluster::new(world, &addresses)));
     let topics = all["topics"].as_array_mut().into_iter().flatten();
     // Records of internal topics are not text.
     for topic in topics.filter(|topic| topic["internal"] == false) {

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use klamm_diagnosis::report::views::{Cluster, Snapshot};
 use klamm_scenario::Session;
-use klamm_server::{NodeError, RestoreError, block_on};
+use klamm_server::{NodeError, RestoreError, Server, block_on};
+use klamm_world::World;
 
 use super::nodes::addresses;
 use super::steps::SessionResult;
@@ -16,12 +17,17 @@ use crate::route::{Route, get};
 /// The real time within which a restored cluster must recover.
 pub(super) const RESTORE_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// Describes a server's cluster, whose world is `world`.
+pub(super) fn describe(server: &Server, world: &World) -> Cluster {
+    let mut cluster = Cluster::new(world, &addresses(server));
+    cluster.schema_registry = server.schema_registry_url().map(str::to_owned);
+    cluster.bootstrap_controllers = server.bootstrap_controllers();
+    cluster
+}
+
 fn cluster(hosted: &HostedCluster) -> Result<Cluster, ApiError> {
     let server = hosted.server();
-    Ok(server
-        .inspect(|world| Cluster::new(world, &addresses(&server)))
-        .with_schema_registry(server.schema_registry_url())
-        .with_bootstrap_controllers(server.bootstrap_controllers()))
+    Ok(server.inspect(|world| describe(&server, world)))
 }
 
 pub(super) fn restore_error(error: RestoreError) -> ApiError {
@@ -51,10 +57,7 @@ pub(super) fn routes() -> Vec<Route> {
             "Returns a snapshot of the whole cluster, including every partition and group.",
             |hosted, _| {
                 let server = hosted.server();
-                let snapshot = server.inspect(|world| Snapshot::new(world, &addresses(&server)));
-                Ok(snapshot
-                    .with_schema_registry(server.schema_registry_url())
-                    .with_bootstrap_controllers(server.bootstrap_controllers()))
+                Ok(server.inspect(|world| Snapshot::new(world, describe(&server, world))))
             },
         ),
         get(

@@ -11,11 +11,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::group_offsets::{max_total_lag, total_lag};
-use super::nodes::addresses;
 use crate::instance::Instance;
 use crate::leader_log::LeaderLog;
-use crate::page::{MAX_LIMIT, Page, PageQuery};
-use crate::route::{ResponseFormat, Route, get, json, query, query_json};
+use crate::page::{MAX_LIMIT, PageQuery};
+use crate::route::{Route, get, query_json};
 
 /// The state of the cluster, and how clients connect to it.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -143,9 +142,7 @@ impl Overview {
         let visible = || all.iter().filter(|topic| !topic.internal);
         let traffic = world.nodes().into_iter().filter_map(|node| BrokerTraffic::new(world, &node));
         Self {
-            cluster: Cluster::new(world, &addresses(server))
-                .with_schema_registry(server.schema_registry_url())
-                .with_bootstrap_controllers(server.bootstrap_controllers()),
+            cluster: super::cluster::describe(server, world),
             instance: id.clone(),
             keeps_recording,
             security_protocol: server.protocol(),

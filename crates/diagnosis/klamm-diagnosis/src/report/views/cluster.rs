@@ -15,9 +15,9 @@ pub struct Cluster {
     bootstrap_servers: String,
     /// The controllers as a `bootstrap.controllers` value. Empty for a proxy, or if their listener
     /// is closed.
-    bootstrap_controllers: String,
+    pub bootstrap_controllers: String,
     /// The URL of the Schema Registry, or null if there is none.
-    schema_registry: Option<String>,
+    pub schema_registry: Option<String>,
     /// The cluster id.
     cluster_id: String,
     /// The seed of the cluster's random choices, which `KLAMM_SEED` sets, as a decimal string.
@@ -57,18 +57,6 @@ impl Cluster {
             nodes: nodes(world, addresses),
         }
     }
-
-    /// Sets the URL of the Schema Registry, which the world does not know.
-    #[must_use]
-    pub fn with_schema_registry(self, url: Option<&str>) -> Self {
-        Self { schema_registry: url.map(str::to_owned), ..self }
-    }
-
-    /// Replaces the controllers' addresses. The world does not know whether their listener is open.
-    #[must_use]
-    pub fn with_bootstrap_controllers(self, bootstrap_controllers: String) -> Self {
-        Self { bootstrap_controllers, ..self }
-    }
 }
 
 /// The state of the whole cluster at one point in time.
@@ -86,24 +74,7 @@ pub struct Snapshot {
 
 impl Snapshot {
     /// Builds the snapshot. `addresses` is as for [`Cluster::new`].
-    pub fn new(world: &World, addresses: &[(i32, String)]) -> Self {
-        Self {
-            cluster: Cluster::new(world, addresses),
-            topics: topics(world),
-            groups: groups(world),
-            connections: world.connections(),
-        }
-    }
-
-    /// See [`Cluster::with_schema_registry`].
-    #[must_use]
-    pub fn with_schema_registry(self, url: Option<&str>) -> Self {
-        Self { cluster: self.cluster.with_schema_registry(url), ..self }
-    }
-
-    /// See [`Cluster::with_bootstrap_controllers`].
-    #[must_use]
-    pub fn with_bootstrap_controllers(self, addresses: String) -> Self {
-        Self { cluster: self.cluster.with_bootstrap_controllers(addresses), ..self }
+    pub fn new(world: &World, cluster: Cluster) -> Self {
+        Self { cluster, topics: topics(world), groups: groups(world), connections: world.connections() }
     }
 }

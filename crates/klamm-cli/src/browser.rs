@@ -2,7 +2,7 @@
 
 use std::env;
 use std::ffi::OsStr;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -36,16 +36,9 @@ pub(crate) fn open_url(url: String) {
 }
 
 /// Returns the URL at which a browser reaches an HTTP listener.
-pub(crate) fn url(mut address: SocketAddr) -> String {
+pub(crate) fn url(address: SocketAddr) -> String {
     // Browsers do not connect to the wildcard address.
-    if address.ip().is_unspecified() {
-        address.set_ip(if address.is_ipv4() {
-            Ipv4Addr::LOCALHOST.into()
-        } else {
-            Ipv6Addr::LOCALHOST.into()
-        });
-    }
-    format!("http://{address}/")
+    format!("http://{}/", crate::run::connectable(address))
 }
 
 /// Tries the commands in `BROWSER`, and returns whether one of them succeeded.

@@ -124,40 +124,29 @@ fn main() -> ExitCode {
     if let Some(code) = kafka_tools::run_by_program_name() {
         return code;
     }
+    let success = |()| ExitCode::SUCCESS;
     let result = match Arguments::parse().command {
-        Command::Serve(arguments) => serve::run(*arguments),
+        Command::Serve(arguments) => serve::run(*arguments).map(success),
         #[cfg(feature = "http")]
-        Command::Studio(arguments) => studio::run(*arguments),
+        Command::Studio(arguments) => studio::run(*arguments).map(success),
         #[cfg(feature = "http")]
-        Command::StudioEngine(arguments) => engine::run(&arguments),
-        Command::Run(arguments) => {
-            return run::run(*arguments).unwrap_or_else(|error| errors::report(Err(error)));
-        }
-        Command::Explore(arguments) => return explore::run(*arguments),
-        Command::Proxy(arguments) => proxy::run(arguments),
-        Command::Step(arguments) => {
-            return control::step::run(&arguments).unwrap_or_else(|error| errors::report(Err(error)));
-        }
-        Command::Why(arguments) => control::why::run(arguments),
-        Command::Topics(arguments) => topics::run(arguments),
-        Command::Produce(arguments) => produce::run(&arguments),
-        Command::Consume(arguments) => consume::run(&arguments),
-        Command::Groups(arguments) => groups::run(arguments),
-        Command::Lag(arguments) => lag::run(&arguments),
-        Command::Doctor(arguments) => {
-            return doctor::run(&arguments).unwrap_or_else(|error| errors::report(Err(error)));
-        }
-        Command::Replay(arguments) => replay::run(&arguments),
-        Command::Findings(arguments) => {
-            return findings::run(&arguments).unwrap_or_else(|error| errors::report(Err(error)));
-        }
-        Command::Trace(arguments) => trace::run(&arguments),
-        Command::View(arguments) => {
-            return view::run(&arguments).unwrap_or_else(|error| errors::report(Err(error)));
-        }
-        Command::Scenario(arguments) => {
-            return scenario::run(arguments).unwrap_or_else(|error| errors::report(Err(error)));
-        }
+        Command::StudioEngine(arguments) => engine::run(&arguments).map(success),
+        Command::Run(arguments) => run::run(*arguments),
+        Command::Explore(arguments) => Ok(explore::run(*arguments)),
+        Command::Proxy(arguments) => proxy::run(arguments).map(success),
+        Command::Step(arguments) => control::step::run(&arguments),
+        Command::Why(arguments) => control::why::run(arguments).map(success),
+        Command::Topics(arguments) => topics::run(arguments).map(success),
+        Command::Produce(arguments) => produce::run(&arguments).map(success),
+        Command::Consume(arguments) => consume::run(&arguments).map(success),
+        Command::Groups(arguments) => groups::run(arguments).map(success),
+        Command::Lag(arguments) => lag::run(&arguments).map(success),
+        Command::Doctor(arguments) => doctor::run(&arguments),
+        Command::Replay(arguments) => replay::run(&arguments).map(success),
+        Command::Findings(arguments) => findings::run(&arguments),
+        Command::Trace(arguments) => trace::run(&arguments).map(success),
+        Command::View(arguments) => view::run(&arguments),
+        Command::Scenario(arguments) => scenario::run(arguments),
     };
-    errors::report(result)
+    result.unwrap_or_else(|error| errors::report(Err(error)))
 }

@@ -235,21 +235,25 @@ fn scenario_files(path: &Path) -> std::io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-fn check_all(paths: &[PathBuf], portable: bool, json: bool) -> anyhow::Result<ExitCode> {
+/// Reads and validates the scenario files. Reports their errors, and returns `None` if there are any.
+fn read_valid(paths: &[PathBuf], portable: bool, json: bool) -> std::io::Result<Option<Vec<NamedText>>> {
     let files = match read(paths) {
         Ok(files) => files,
-        Err(unreadable) => {
-            report_unreadable(json, &unreadable)?;
-            return Ok(ExitCode::from(EXIT_INVALID));
-        }
+        Err(unreadable) => return report_unreadable(json, &unreadable).map(|()| None),
     };
     let check = if portable { klamm_scenario::check_portable } else { klamm_scenario::check };
     let diagnostics: Vec<_> = files.iter().filter_map(|(name, text)| check(name, text).err()).collect();
-    report_diagnostics(json, &diagnostics)?;
-    if !diagnostics.is_empty() {
-        return Ok(ExitCode::from(EXIT_INVALID));
+    if diagnostics.is_empty() {
+        return Ok(Some(files));
     }
-    if !json {
+    report_diagnostics(json, &diagnostics).map(|()| None)
+}
+
+fn check_all(paths: &[PathBuf], portable: bool, json: bool) -> anyhow::Result<ExitCode> {
+    let Some(files) = read_valid(paths, portable, json)? else { return Ok(ExitCode::from(EXIT_INVALID)) };
+    if json {
+        report_diagnostics(json, &[])?;
+    } else {
         print_line(&format!("checked {}: no errors", count(files.len(), "scenario file")))?;
     }
     Ok(ExitCode::SUCCESS)
@@ -275,21 +279,11 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
         report_failure(run.json, None, &message)?;
         return Ok(ExitCode::from(EXIT_INVALID));
     }
-    let files = match read(&run.paths) {
-        Ok(files) => files,
-        Err(unreadable) => {
-            report_unreadable(run.json, &unreadable)?;
-            return Ok(ExitCode::from(EXIT_INVALID));
-        }
-    };
     // Check every file before running any.
     let has_full_control = run.bootstrap.is_none() || run.control.is_some();
-    let check = if has_full_control { klamm_scenario::check } else { klamm_scenario::check_portable };
-    let diagnostics: Vec<_> = files.iter().filter_map(|(name, text)| check(name, text).err()).collect();
-    if !diagnostics.is_empty() {
-        report_diagnostics(run.json, &diagnostics)?;
+    let Some(files) = read_valid(&run.paths, !has_full_control, run.json)? else {
         return Ok(ExitCode::from(EXIT_INVALID));
-    }
+    };
     let security = security(run.command_config.as_deref())?;
     if let Err(message) = check_reachable(run, &security) {
         report_failure(run.json, None, &message)?;

@@ -64,12 +64,7 @@ struct Headline {
 
 impl Timeline {
     /// Creates a timeline for a cluster that is already running, and returns it with its first
-    /// entry.
-    pub fn attach(world: &World) -> (Self, TimelineEntry) {
-        Self::attach_to(world, PartitionSelection::default())
-    }
-
-    /// Like [`Timeline::attach`], with only the selected partitions in each entry's state.
+    /// entry. Each entry's state has only the selected partitions.
     pub fn attach_to(world: &World, selection: PartitionSelection) -> (Self, TimelineEntry) {
         let mut timeline = Self { is_up: true, selection, ..Self::default() };
         let entry = timeline.create_entry(world, "Initial state".to_owned());

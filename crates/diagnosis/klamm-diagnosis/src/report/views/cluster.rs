@@ -73,7 +73,7 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Builds the snapshot. `addresses` is as for [`Cluster::new`].
+    /// Builds the snapshot.
     pub fn new(world: &World, cluster: Cluster) -> Self {
         Self { cluster, topics: topics(world), groups: groups(world), connections: world.connections() }
     }

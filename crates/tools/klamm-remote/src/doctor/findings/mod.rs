@@ -13,7 +13,7 @@ mod transactions;
 
 use std::fmt::{self, Display};
 
-use klamm_common::trace::phrases::count;
+use klamm_common::trace::phrases::{List, count};
 use klamm_sorted::DynSort as _;
 
 use crate::doctor::observed::Observed;
@@ -200,12 +200,7 @@ fn records(number: i64) -> String {
 
 /// Formats a list, as in `1, 2 and 3`.
 fn list(items: impl IntoIterator<Item = impl Display>) -> String {
-    let items: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();
-    match items.split_last() {
-        Some((last, rest)) if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
-        Some((last, _)) => last.clone(),
-        None => "none".to_owned(),
-    }
+    List(&Vec::from_iter(items)).to_string()
 }
 
 /// Formats a size with a binary unit.

@@ -6,7 +6,6 @@ use klamm_world::is_internal_topic;
 use super::Planner;
 use super::steps::error;
 use super::values::LineValues;
-use crate::error::ScenarioError;
 use crate::line::Line;
 use crate::step::{AdminOp, Resource, Step};
 use crate::syntax::validate::parse_partition;
@@ -102,12 +101,12 @@ impl Planner<'_> {
             "elect" => {
                 let election_type = line.text(0);
                 if !matches!(election_type.as_str(), "preferred" | "unclean") {
-                    let diagnostic = ScenarioError::new(
-                        format!("unknown election type `{election_type}`"),
+                    self.report_unknown(
+                        "election type",
+                        &election_type,
                         line.args[0].span,
-                        "unknown",
+                        ["preferred", "unclean"],
                     );
-                    self.diagnostics.push(diagnostic.suggest(&election_type, ["preferred", "unclean"]));
                 }
                 let partition = self.any_partition_at(line, 1)?;
                 AdminOp::Elect { unclean: election_type == "unclean", partition }

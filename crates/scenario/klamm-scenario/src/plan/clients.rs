@@ -55,9 +55,7 @@ impl Planner<'_> {
         let isolation = line.prop_text("isolation").unwrap_or_else(|| "read_uncommitted".to_owned());
         if !matches!(isolation.as_str(), "read_uncommitted" | "read_committed") {
             let span = line.get("isolation").map_or(line.span, |value| value.span);
-            let diagnostic =
-                ScenarioError::new(format!("unknown isolation level `{isolation}`"), span, "unknown");
-            self.diagnostics.push(diagnostic.suggest(&isolation, ["read_uncommitted", "read_committed"]));
+            self.report_unknown("isolation level", &isolation, span, ["read_uncommitted", "read_committed"]);
         }
         ConsumerSpec {
             name,

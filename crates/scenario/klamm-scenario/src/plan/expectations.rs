@@ -104,15 +104,11 @@ impl Planner<'_> {
     fn partition_expectation(&mut self, line: &Line) -> Option<Vec<Expectation>> {
         let partition = self.any_partition_at(line, 0)?;
         let mut facts = Vec::new();
-        for (name, value) in &line.props {
-            let int = || match value.value {
-                Value::Int(number) => Some(number),
-                _ => None,
-            };
+        for (name, _) in &line.props {
             facts.push(match name.as_str() {
                 "leader" => PartitionFact::Leader(self.broker_or_none(line, name)?),
-                "leader-epoch" => PartitionFact::LeaderEpoch(int()?),
-                "partition-epoch" => PartitionFact::PartitionEpoch(int()?),
+                "leader-epoch" => PartitionFact::LeaderEpoch(line.prop_int(name)?),
+                "partition-epoch" => PartitionFact::PartitionEpoch(line.prop_int(name)?),
                 "isr" => PartitionFact::Isr(self.brokers_prop(line, name)?),
                 "elr" => PartitionFact::Elr(self.brokers_prop(line, name)?),
                 "last-known-leader" => PartitionFact::LastKnownLeader(self.broker_or_none(line, name)?),
@@ -120,9 +116,9 @@ impl Planner<'_> {
                 "adding" => PartitionFact::Adding(self.brokers_prop(line, name)?),
                 "removing" => PartitionFact::Removing(self.brokers_prop(line, name)?),
                 "recovering" => PartitionFact::Recovering(line.prop_flag(name)?),
-                "log-end" => PartitionFact::LogEnd(int()?),
-                "high-watermark" => PartitionFact::HighWatermark(int()?),
-                "last-stable-offset" => PartitionFact::LastStableOffset(int()?),
+                "log-end" => PartitionFact::LogEnd(line.prop_int(name)?),
+                "high-watermark" => PartitionFact::HighWatermark(line.prop_int(name)?),
+                "last-stable-offset" => PartitionFact::LastStableOffset(line.prop_int(name)?),
                 _ => return None,
             });
         }
@@ -140,16 +136,12 @@ impl Planner<'_> {
         let partition = self.partition_of(line)?;
         let mut facts = Vec::new();
         for (name, value) in &line.props {
-            let int = || match value.value {
-                Value::Int(number) => Some(number),
-                _ => None,
-            };
             facts.push(match name.as_str() {
-                "log-start" => ReplicaFact::LogStart(int()?),
-                "log-end" => ReplicaFact::LogEnd(int()?),
-                "high-watermark" => ReplicaFact::HighWatermark(int()?),
-                "last-stable-offset" => ReplicaFact::LastStableOffset(int()?),
-                "leader-epoch" => ReplicaFact::LeaderEpoch(int()?),
+                "log-start" => ReplicaFact::LogStart(line.prop_int(name)?),
+                "log-end" => ReplicaFact::LogEnd(line.prop_int(name)?),
+                "high-watermark" => ReplicaFact::HighWatermark(line.prop_int(name)?),
+                "last-stable-offset" => ReplicaFact::LastStableOffset(line.prop_int(name)?),
+                "leader-epoch" => ReplicaFact::LeaderEpoch(line.prop_int(name)?),
                 "hosted" => ReplicaFact::Hosted(line.prop_flag(name)?),
                 "epochs" => {
                     let text = line.prop_text(name)?;
@@ -369,10 +361,7 @@ impl Planner<'_> {
 
     fn committed(&mut self, line: &Line) -> Option<Vec<Expectation>> {
         let partition = self.partition_at(line, 1)?;
-        let offset = match line.args.get(2).map(|arg| &arg.value) {
-            Some(Value::Int(offset)) => Some(*offset),
-            _ => None,
-        };
+        let offset = Self::offset_at(line, 2);
         Some(vec![Expectation::Committed { group: self.resolve_group(line)?, partition, offset }])
     }
 }

@@ -125,15 +125,7 @@ fn plan_lines(
         legacy: LegacyBehaviors::of(live.release),
         ..ClusterSpec::default()
     };
-    let run = Run {
-        version: Some(live.release.to_string()),
-        variant: None,
-        cluster,
-        topics: Vec::new(),
-        application: None,
-        users: Vec::new(),
-        steps: Vec::new(),
-    };
+    let run = Run { version: Some(live.release.to_string()), cluster, ..Run::default() };
     let mut planner = Planner {
         run,
         names,

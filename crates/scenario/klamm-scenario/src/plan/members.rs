@@ -81,9 +81,7 @@ impl Planner<'_> {
                 GroupProtocol::Consumer
             }
             other => {
-                let diagnostic =
-                    ScenarioError::new(format!("unknown group protocol `{other}`"), span, "unknown");
-                self.diagnostics.push(diagnostic.suggest(other, ["classic", "consumer"]));
+                self.report_unknown("group protocol", other, span, ["classic", "consumer"]);
                 GroupProtocol::Classic
             }
         }
@@ -106,8 +104,7 @@ impl Planner<'_> {
             (GroupProtocol::Classic, _) => &["range", "cooperative-sticky"],
             (GroupProtocol::Consumer, _) => &["uniform", "range"],
         };
-        let diagnostic = ScenarioError::new(format!("unknown assignor `{name}`"), span, "unknown");
-        self.diagnostics.push(diagnostic.suggest(&name, known.iter().copied()));
+        self.report_unknown("assignor", &name, span, known.iter().copied());
     }
 
     /// Plans a raw request that is sent with a member's identity.

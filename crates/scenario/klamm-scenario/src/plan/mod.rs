@@ -54,7 +54,7 @@ pub(crate) struct Plan {
 }
 
 /// One run of a scenario.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Run {
     /// The Kafka version, if the file lists any.
     pub(crate) version: Option<String>,
@@ -229,15 +229,7 @@ fn plan_runs(
     for version in each_or_none(&versions) {
         for variant in each_or_none(&variants) {
             let mut planner = Planner {
-                run: Run {
-                    version: version.clone(),
-                    variant: variant.clone(),
-                    cluster: ClusterSpec::default(),
-                    topics: Vec::new(),
-                    application: None,
-                    users: Vec::new(),
-                    steps: Vec::new(),
-                },
+                run: Run { version: version.clone(), variant: variant.clone(), ..Run::default() },
                 names: initial_names.clone(),
                 diagnostics: &mut diagnostics,
                 used_blocks: &mut used_blocks,
@@ -293,6 +285,18 @@ struct Planner<'a> {
 impl Planner<'_> {
     fn report_error(&mut self, message: impl Into<String>, span: Span, label: impl Into<String>) {
         self.diagnostics.push(ScenarioError::new(message, span, label));
+    }
+
+    /// Reports a value that is none of the `known` ones, and suggests the nearest.
+    fn report_unknown<'k>(
+        &mut self,
+        noun: &str,
+        given: &str,
+        span: Span,
+        known: impl IntoIterator<Item = &'k str>,
+    ) {
+        let diagnostic = ScenarioError::new(format!("unknown {noun} `{given}`"), span, "unknown");
+        self.diagnostics.push(diagnostic.suggest(given, known));
     }
 
     fn set_release(&mut self) {

@@ -86,22 +86,12 @@ impl Planner<'_> {
 
     /// Resolves the nodes in the arguments.
     pub(super) fn nodes(&mut self, line: &Line) -> Vec<NodeId> {
-        let ids = line.args.iter().filter_map(|arg| match arg.value {
-            Value::Int(id) => Some((id, arg.span)),
-            _ => None,
-        });
-        let ids: Vec<_> = ids.collect();
-        ids.into_iter().filter_map(|(id, span)| self.resolve_node(id, span)).collect()
+        ids(line).filter_map(|(id, span)| self.resolve_node(id, span)).collect()
     }
 
     /// Resolves the brokers in the arguments.
     pub(super) fn brokers(&mut self, line: &Line) -> Vec<NodeId> {
-        let ids = line.args.iter().filter_map(|arg| match arg.value {
-            Value::Int(id) => Some((id, arg.span)),
-            _ => None,
-        });
-        let ids: Vec<_> = ids.collect();
-        ids.into_iter().filter_map(|(id, span)| self.resolve_broker(id, span)).collect()
+        ids(line).filter_map(|(id, span)| self.resolve_broker(id, span)).collect()
     }
 
     /// Resolves the brokers in a property: `"1,2,3"`, `2` or `none`.
@@ -131,4 +121,12 @@ fn describe(nodes: &klamm_sorted::SortedSet<NodeId>) -> String {
         [first, .., last] if is_consecutive => format!("{first} to {last}"),
         _ => List(&ids).to_string(),
     }
+}
+
+/// Returns the arguments that are numbers, with their positions.
+fn ids(line: &Line) -> impl Iterator<Item = (i64, Span)> {
+    line.args.iter().filter_map(|arg| match arg.value {
+        Value::Int(id) => Some((id, arg.span)),
+        _ => None,
+    })
 }

@@ -46,13 +46,12 @@ impl Planner<'_> {
             _ => {
                 let type_name = line.text(1);
                 let Some((_, kind)) = ACKNOWLEDGE_TYPES.iter().find(|(name, _)| *name == type_name) else {
-                    let diagnostic = ScenarioError::new(
-                        format!("unknown acknowledgement type `{type_name}`"),
+                    self.report_unknown(
+                        "acknowledgement type",
+                        &type_name,
                         line.args.get(1)?.span,
-                        "unknown",
+                        ACKNOWLEDGE_TYPES.map(|(name, _)| name),
                     );
-                    self.diagnostics
-                        .push(diagnostic.suggest(&type_name, ACKNOWLEDGE_TYPES.map(|(name, _)| name)));
                     return None;
                 };
                 let records = (2..line.args.len())

@@ -114,12 +114,12 @@ impl Planner<'_> {
                 "commit" => Transaction::End { commit: true },
                 "abort" => Transaction::End { commit: false },
                 other => {
-                    let diagnostic = ScenarioError::new(
-                        format!("unknown transaction operation `{other}`"),
+                    self.report_unknown(
+                        "transaction operation",
+                        other,
                         line.args[1].span,
-                        "unknown",
+                        ["init", "begin", "commit", "abort"],
                     );
-                    self.diagnostics.push(diagnostic.suggest(other, ["init", "begin", "commit", "abort"]));
                     return None;
                 }
             },

@@ -119,8 +119,7 @@ impl Planner<'_> {
         let name = line.prop_text("mechanism").unwrap_or_else(|| DEFAULT_MECHANISM.to_owned());
         let Some(mechanism) = Mechanism::of(&name) else {
             let span = line.get("mechanism").map_or(line.span, |value| value.span);
-            let diagnostic = ScenarioError::new(format!("unknown SASL mechanism `{name}`"), span, "unknown");
-            self.diagnostics.push(diagnostic.suggest(&name, Mechanism::ALL.map(Mechanism::name)));
+            self.report_unknown("SASL mechanism", &name, span, Mechanism::ALL.map(Mechanism::name));
             return None;
         };
         let users = if mechanism == Mechanism::Plain { &self.names.plain_users } else { &self.names.users };

@@ -16,12 +16,12 @@ impl Planner<'_> {
             "write" => DiskOperation::Write,
             "flush" => DiskOperation::Flush,
             other => {
-                let diagnostic = ScenarioError::new(
-                    format!("unknown disk operation `{other}`"),
+                self.report_unknown(
+                    "disk operation",
+                    other,
                     line.get(name)?.span,
-                    "unknown",
+                    ["read", "write", "flush"],
                 );
-                self.diagnostics.push(diagnostic.suggest(other, ["read", "write", "flush"]));
                 return None;
             }
         })

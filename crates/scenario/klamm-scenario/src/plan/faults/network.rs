@@ -48,9 +48,7 @@ impl Planner<'_> {
             Some("responses") => MessageFilter::Responses,
             Some(other) => {
                 let span = line.get("messages")?.span;
-                let diagnostic =
-                    ScenarioError::new(format!("unknown message kind `{other}`"), span, "unknown");
-                self.diagnostics.push(diagnostic.suggest(other, ["all", "requests", "responses"]));
+                self.report_unknown("message kind", other, span, ["all", "requests", "responses"]);
                 return None;
             }
         };

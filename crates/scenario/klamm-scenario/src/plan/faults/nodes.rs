@@ -153,10 +153,12 @@ impl Planner<'_> {
             WrongCertificate::ALL.into_iter().find(|certificate_fault| certificate_fault.name() == kind)
         else {
             let span = line.args.get(1)?.span;
-            let diagnostic =
-                ScenarioError::new(format!("unknown certificate fault `{kind}`"), span, "unknown");
-            self.diagnostics
-                .push(diagnostic.suggest(&kind, WrongCertificate::ALL.map(WrongCertificate::name)));
+            self.report_unknown(
+                "certificate fault",
+                &kind,
+                span,
+                WrongCertificate::ALL.map(WrongCertificate::name),
+            );
             return None;
         };
         self.inject_one(

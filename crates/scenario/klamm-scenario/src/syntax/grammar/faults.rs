@@ -5,6 +5,11 @@ use super::{DEFAULTS, Keyword, Kind, Prop, Scope, any, arg, optional, prop, some
 pub(super) const AS: Prop = prop("as", Kind::Name, "a name for the fault, for use with `heal` and `fired`");
 pub(super) const MAY_NOT_FIRE: Prop =
     prop("may-not-fire", Kind::Flag, "do not fail the scenario if the fault never fires (default: #false)");
+const LOST: Prop = prop(
+    "lost",
+    Kind::Flag,
+    "drop the messages instead of holding them until the fault is healed (default: #false)",
+);
 
 pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {
@@ -189,11 +194,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
                 Kind::Text,
                 "block only one kind of message: `requests` or `responses` (default: all)",
             ),
-            prop(
-                "lost",
-                Kind::Flag,
-                "drop the messages instead of holding them until the fault is healed (default: #false)",
-            ),
+            LOST,
             AS,
             MAY_NOT_FIRE,
         ],
@@ -205,15 +206,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {
         name: "partition-network",
         args: &[some("group", Kind::Nodes)],
-        props: &[
-            prop(
-                "lost",
-                Kind::Flag,
-                "drop the messages instead of holding them until the fault is healed (default: #false)",
-            ),
-            AS,
-            MAY_NOT_FIRE,
-        ],
+        props: &[LOST, AS, MAY_NOT_FIRE],
         doc: "Creates a network partition that blocks all messages between the given groups of nodes.",
         example: "partition-network \"1,100\" \"2,3\" as=split\nadvance 5s\nheal split",
         ..DEFAULTS

@@ -1,6 +1,6 @@
 //! The keywords for background loads.
 
-use super::steps::SIZE;
+use super::steps::{SIZE, WITHIN};
 use super::{DEFAULTS, Keyword, Kind, Scope, arg, prop};
 
 pub(super) const KEYWORDS: &[Keyword] = &[
@@ -35,11 +35,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         name: "end-load",
         args: &[arg("producer", Kind::Name)],
         props: &[
-            prop(
-                "within",
-                Kind::Time,
-                "the maximum time to wait for the results (default: the producer's delivery timeout)",
-            ),
+            WITHIN,
             prop("wait", Kind::Flag, "wait for the results before the next step (default: #true)"),
         ],
         doc: "Stops a producer's background load, and waits until each of its records has succeeded or \

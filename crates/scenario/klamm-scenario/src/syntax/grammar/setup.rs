@@ -1,5 +1,6 @@
 //! The header keywords, which define the cluster and its clients.
 
+use super::steps::{REPLICAS, REPLICATION_FACTOR};
 use super::users::{MECHANISM, PASSWORD, RENEWS, USER};
 use super::{DEFAULTS, Keyword, Kind, Scope, any, arg, prop, some};
 
@@ -96,16 +97,8 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         args: &[arg("name", Kind::Name)],
         props: &[
             prop("partitions", Kind::Count, "the number of partitions (default: 1)"),
-            prop(
-                "replication-factor",
-                Kind::Count,
-                "the number of replicas per partition, placed by the controller",
-            ),
-            prop(
-                "replicas",
-                Kind::Nodes,
-                "the replicas of every partition, starting with the preferred leader",
-            ),
+            REPLICATION_FACTOR,
+            REPLICAS,
         ],
         configs: true,
         block: Some(Scope::Topic),

@@ -7,23 +7,36 @@ pub(super) const SIZE: Prop = prop(
     Kind::Count,
     "pad each record with a header, so that its value and the padding have this many bytes",
 );
+pub(super) const WITHIN: Prop = prop(
+    "within",
+    Kind::Time,
+    "the maximum time to wait for the results (default: the producer's delivery timeout)",
+);
+pub(super) const REPLICATION_FACTOR: Prop =
+    prop("replication-factor", Kind::Count, "the number of replicas per partition, placed by the controller");
+pub(super) const REPLICAS: Prop =
+    prop("replicas", Kind::Nodes, "the replicas of every partition, starting with the preferred leader");
+const BROKER: Prop = prop(
+    "broker",
+    Kind::Node,
+    "send to this broker even if it is not the leader, to simulate stale metadata",
+);
+const KEY: Prop = prop(
+    "key",
+    Kind::Text,
+    "the key of the records; without `to`, it selects the partition as in Kafka's producer",
+);
+const WAIT: Prop =
+    prop("wait", Kind::Flag, "wait for the result; if #false, only send the request (default: #true)");
 
 const SEND_PROPS: &[Prop] = &[
     prop("to", Kind::Partition, "the partition; optional if the scenario has only one"),
     prop("count", Kind::Count, "send this many generated records, named with `prefix` and numbered from 0"),
     prop("prefix", Kind::Name, "with `count`: the prefix of the record names (default: r)"),
     prop("acks", Kind::Acks, "override the producer's `acks`"),
-    prop(
-        "broker",
-        Kind::Node,
-        "send to this broker even if it is not the leader, to simulate stale metadata",
-    ),
+    BROKER,
     prop("batch", Kind::Flag, "send all records in one batch (default: #false, one batch per record)"),
-    prop(
-        "key",
-        Kind::Text,
-        "the key of the records; without `to`, it selects the partition as in Kafka's producer",
-    ),
+    KEY,
     prop("age", Kind::Time, "set the record timestamps this far in the past (default: 0s)"),
     prop("ahead", Kind::Time, "set the record timestamps this far in the future (default: 0s)"),
     prop("tombstone", Kind::Flag, "send null values, which delete the key (default: #false)"),
@@ -59,21 +72,13 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             ),
             prop("prefix", Kind::Name, "with `count`: the prefix of the record names (default: r)"),
             prop("acks", Kind::Acks, "override the producer's `acks`"),
-            prop(
-                "broker",
-                Kind::Node,
-                "send to this broker even if it is not the leader, to simulate stale metadata",
-            ),
+            BROKER,
             prop(
                 "batch",
                 Kind::Flag,
                 "send all records in one batch (default: #false, one batch per record)",
             ),
-            prop(
-                "key",
-                Kind::Text,
-                "the key of the records; without `to`, it selects the partition as in Kafka's producer",
-            ),
+            KEY,
             prop("age", Kind::Time, "set the record timestamps this far in the past (default: 0s)"),
             prop("ahead", Kind::Time, "set the record timestamps this far in the future (default: 0s)"),
             prop("tombstone", Kind::Flag, "send null values, which delete the key (default: #false)"),
@@ -86,11 +91,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             prop("producer-epoch", Kind::Count, "send this producer epoch instead of the producer's own"),
             prop("error", Kind::Error, "the expected error for every record (default: NONE)"),
             prop("offset", Kind::Count, "the expected offset of the first record"),
-            prop(
-                "within",
-                Kind::Time,
-                "the maximum time to wait for the results (default: the producer's delivery timeout)",
-            ),
+            WITHIN,
             SIZE,
         ],
         doc: "Sends records, by default one per batch, and waits for their results. Every record must \
@@ -125,11 +126,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         props: &[
             prop("error", Kind::Error, "the expected error (default: NONE)"),
             prop("retry", Kind::Flag, "retry after a retriable error (default: #true)"),
-            prop(
-                "wait",
-                Kind::Flag,
-                "wait for the result; if #false, only send the request (default: #true)",
-            ),
+            WAIT,
             prop("within", Kind::Time, "the maximum time to wait (default: 60s)"),
             prop("producer-epoch", Kind::Count, "send this producer epoch instead of the producer's own"),
         ],
@@ -273,27 +270,15 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         args: &[arg("name", Kind::Name)],
         props: &[
             prop("partitions", Kind::Count, "the number of partitions (default: 1)"),
-            prop(
-                "replication-factor",
-                Kind::Count,
-                "the number of replicas per partition, placed by the controller",
-            ),
-            prop(
-                "replicas",
-                Kind::Nodes,
-                "the replicas of every partition, starting with the preferred leader",
-            ),
+            REPLICATION_FACTOR,
+            REPLICAS,
             prop(
                 "api-version",
                 Kind::Count,
                 "the CreateTopics version to use, to simulate an older client (default: 7)",
             ),
             prop("error", Kind::Error, "the expected error (default: NONE)"),
-            prop(
-                "wait",
-                Kind::Flag,
-                "wait for the result; if #false, only send the request (default: #true)",
-            ),
+            WAIT,
         ],
         configs: true,
         block: Some(Scope::Topic),

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use hyper::StatusCode;
+use klamm_scenario::Value::{Flag, Int, Real, Text};
 use klamm_scenario::report::{self, Failure, UnfiredFault, json, text};
 use klamm_scenario::{Line, Scenario, ScenarioErrors, Session, syntax};
 use klamm_scenario_live::application::play_in_test;
@@ -100,44 +101,26 @@ fn keyword<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Erro
 
 /// An argument or property value. A duration is a string with a unit, such as `10s`.
 #[derive(Debug)]
-enum Scalar {
-    Flag(bool),
-    Int(i64),
-    Real(f64),
-    Text(String),
-}
+struct Scalar(klamm_scenario::Value);
 
 impl<'de> Deserialize<'de> for Scalar {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(deserializer)?;
         let scalar = match &value {
-            Value::Bool(flag) => Some(Self::Flag(*flag)),
-            Value::String(text) => Some(Self::Text(text.clone())),
-            Value::Number(number) => {
-                number.as_i64().map(Self::Int).or_else(|| number.as_f64().map(Self::Real))
-            }
+            Value::Bool(flag) => Some(Flag(*flag)),
+            Value::String(text) => Some(Text(text.clone())),
+            Value::Number(number) => number.as_i64().map(Int).or_else(|| number.as_f64().map(Real)),
             _ => None,
         };
         let message = || format!("a step value must be a string, a number or a boolean, got {value}");
-        scalar.ok_or_else(|| Error::custom(message()))
-    }
-}
-
-impl From<Scalar> for klamm_scenario::Value {
-    fn from(value: Scalar) -> Self {
-        match value {
-            Scalar::Flag(flag) => Self::Flag(flag),
-            Scalar::Int(number) => Self::Int(number),
-            Scalar::Real(number) => Self::Real(number),
-            Scalar::Text(text) => Self::Text(text),
-        }
+        scalar.map(Self).ok_or_else(|| Error::custom(message()))
     }
 }
 
 impl From<Step> for Line {
     fn from(step: Step) -> Self {
-        let line = step.args.into_iter().fold(Self::new(step.keyword), Self::arg);
-        let line = step.props.into_iter().fold(line, |line, (name, value)| line.prop(name, value));
+        let line = step.args.into_iter().fold(Self::new(step.keyword), |line, Scalar(value)| line.arg(value));
+        let line = step.props.into_iter().fold(line, |line, (name, Scalar(value))| line.prop(name, value));
         step.block.into_iter().map(Self::from).fold(line, Self::child)
     }
 }

@@ -11,11 +11,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::group_offsets::{max_total_lag, total_lag};
-use super::nodes::addresses;
 use crate::instance::Instance;
 use crate::leader_log::LeaderLog;
-use crate::page::{MAX_LIMIT, Page, PageQuery};
-use crate::route::{ResponseFormat, Route, get, json, query};
+use crate::page::{MAX_LIMIT, PageQuery};
+use crate::route::{Route, get, query_json};
 
 /// The state of the cluster, and how clients connect to it.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -143,9 +142,7 @@ impl Overview {
         let visible = || all.iter().filter(|topic| !topic.internal);
         let traffic = world.nodes().into_iter().filter_map(|node| BrokerTraffic::new(world, &node));
         Self {
-            cluster: Cluster::new(world, &addresses(server))
-                .with_schema_registry(server.schema_registry_url())
-                .with_bootstrap_controllers(server.bootstrap_controllers()),
+            cluster: super::cluster::describe(server, world),
             instance: id.clone(),
             keeps_recording,
             security_protocol: server.protocol(),
@@ -239,31 +236,29 @@ pub(super) fn routes() -> Vec<Route> {
                 Ok(instance.server.inspect(|world| Overview::new(&instance, hosted.keeps_recording(), world)))
             },
         ),
-        query(
+        query_json(
             ("GET", "/v1/overview/topics"),
             "topicSummaries",
             "Returns a page of topics with their size and health, sorted by name.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Page<TopicSummary>>()),
             |hosted, _, TopicsQuery { contains, internal, skip, limit }: TopicsQuery| {
-                json(hosted.running_server()?.inspect(|world| {
+                hosted.running_server()?.inspect(|world| {
                     let mut topics = Vec::from_iter(world.topics());
                     topics.retain(|(name, _)| internal || !is_internal_topic(name));
                     topics.retain(|(name, _)| has_part(name, contains.as_deref()));
                     PageQuery { skip, limit }.select(topics, |topic| Some(TopicSummary::new(world, topic)))
-                })?)
+                })
             },
         ),
-        query(
+        query_json(
             ("GET", "/v1/overview/groups"),
             "groupSummaries",
             "Returns a page of groups with their state and total lag, sorted by id.",
-            ResponseFormat::Json(|generator| generator.subschema_for::<Page<GroupSummary>>()),
             |hosted, _, GroupsQuery { contains, skip, limit }: GroupsQuery| {
-                json(hosted.running_server()?.inspect(|world| {
+                hosted.running_server()?.inspect(|world| {
                     let mut groups = Vec::from_iter(world.groups());
                     groups.retain(|(id, _)| has_part(id, contains.as_deref()));
                     PageQuery { skip, limit }.select(groups, |group| Some(GroupSummary::new(world, group)))
-                })?)
+                })
             },
         ),
     ]

@@ -117,6 +117,7 @@ impl Storage {
 
     /// Gives a new directory this cluster id, and returns the path.
     pub(crate) fn open(&self, cluster_id: Option<&str>) -> anyhow::Result<PathBuf> {
+        fs::create_dir_all(&self.dir).with_context(|| self.write_error())?;
         match (cluster_id, fs::read_to_string(self.dir.join(CLUSTER_ID))) {
             (Some(id), Ok(stored)) if stored.trim() != id.trim() => output::warn(&format!(
                 "the cluster id is {} instead of {id}, because {} is already formatted",
@@ -155,11 +156,14 @@ impl Storage {
             file.write_all(text.as_bytes())?;
             file.persist(self.dir.join(name)).map(drop).map_err(|failure| failure.error)
         };
-        write().with_context(|| {
-            format!(
-                "cannot write to {}; make it writable for the container's user, or set KAFKA_LOG_DIRS",
-                self.dir.display()
-            )
-        })
+        write().with_context(|| self.write_error())
+    }
+
+    fn write_error(&self) -> String {
+        format!(
+            "cannot write to {}; mount a volume that the container's user can write to at {VOLUME} or at \
+             KAFKA_LOG_DIRS, or set KLAMM_IN_MEMORY=true",
+            self.dir.display()
+        )
     }
 }

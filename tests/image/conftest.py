@@ -1,11 +1,12 @@
 """Fixtures for the image in the archive that KLAMM_IMAGE names."""
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
+import engine
 import pytest
-from runtime import Container, unpack
+from containers import Container, docker
 
 
 @pytest.fixture(scope="session")
@@ -14,23 +15,18 @@ def archive() -> Path:
 
 
 @pytest.fixture(scope="session")
-def bundle(archive: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return unpack(archive, tmp_path_factory.mktemp("image"))
+def loaded(archive: Path) -> Iterator[str]:
+    with engine.running():
+        yield docker("load", "--input", archive).removeprefix("Loaded image: ")
 
 
 @pytest.fixture
-def create(bundle: Path, tmp_path: Path) -> Iterator[Callable[[], Container]]:
-    containers: list[Container] = []
-
-    def create() -> Container:
-        containers.append(Container(bundle, tmp_path / str(len(containers))))
-        return containers[-1]
-
-    yield create
-    for container in containers:
-        container.remove()
-
-
-@pytest.fixture
-def kafka(create: Callable[[], Container]) -> Container:
-    return create()
+def image(loaded: str) -> Iterator[str]:
+    """Returns the image's name, and afterwards logs and removes what the test has created."""
+    yield loaded
+    for name in docker("ps", "--all", "--quiet").split():
+        print(Container(name).logs())
+        docker("rm", "--force", name)
+    docker("network", "prune", "--force")
+    for volume in docker("volume", "ls", "--quiet").split():
+        docker("volume", "rm", volume)

@@ -5,7 +5,6 @@ mod dist_project;
 mod examples;
 mod go;
 mod guide;
-mod image;
 mod java;
 mod javascript;
 #[cfg(test)]
@@ -28,7 +27,6 @@ use anyhow::Result;
 pub use examples::{changed_examples, documented_examples};
 pub use go::go_library;
 pub use guide::Guide;
-pub use image::image;
 pub use java::{gradle, maven};
 pub use javascript::{npm_git, npm_tarballs};
 pub use page::{Block, Docs, Failure, blocks};
@@ -47,9 +45,6 @@ pub type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
 /// Calls `run` with each installation that needs only the release in `dist`. `go_module` is the
 /// path of its Go module, if it has one.
 pub fn from_dist(dist: &Path, go_module: Option<&str>, mut run: impl FnMut(Installation<'_>)) {
-    if dist.join("image").exists() {
-        run(("container image files, in a chroot", &|| image(dist)));
-    }
     match go_module {
         Some(module) => run(("a Go library and its user", &|| go_library(dist, module))),
         None => toolchain::report_skip("a Go library and its user", "the release was built without --home"),

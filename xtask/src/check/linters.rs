@@ -77,10 +77,17 @@ pub(super) fn go() -> Result<()> {
     if skip("Go", &["go", "gofmt"])? {
         return Ok(());
     }
+    // The release check vets this module, whose dependencies are large.
+    gofmt("tests/image/modules/go")?;
     for module in PUBLIC.into_iter().chain(["tests/clients/go", "xtask/bench/peers/kfake"]) {
-        let unformatted = run(module, "gofmt", &["-l", "."])?;
-        ensure!(unformatted.is_empty(), "these files in {module} need gofmt:\n{unformatted}");
+        gofmt(module)?;
         run(module, "go", &["vet", "./..."])?;
     }
     PUBLIC.into_iter().try_for_each(|module| run(module, "go", &["run", STATICCHECK, "./..."]).map(drop))
+}
+
+fn gofmt(module: &str) -> Result<()> {
+    let unformatted = run(module, "gofmt", &["-l", "."])?;
+    ensure!(unformatted.is_empty(), "these files in {module} need gofmt:\n{unformatted}");
+    Ok(())
 }

@@ -48,7 +48,7 @@
     <dependency>
       <groupId>klamm</groupId>
       <artifactId>klamm-junit5</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

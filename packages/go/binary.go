@@ -9,7 +9,7 @@ import (
 )
 
 // Version is the version of this module. The binary should have the same version.
-const Version = "0.6.0"
+const Version = "0.7.0"
 
 const installHint = "build it with `cargo build` in a checkout of klamm, " +
 	"then add its target/debug to the PATH, or set KLAMM to the binary's path"

@@ -12,7 +12,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>klamm</groupId>
   <artifactId>klamm-junit5</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <packaging>jar</packaging>
   <name>klamm-junit5</name>
   <description>A Kafka-compatible cluster for JUnit tests, with fault injection and a controllable clock.</description>

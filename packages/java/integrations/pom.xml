@@ -12,7 +12,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>klamm</groupId>
   <artifactId>klamm-integrations</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <packaging>pom</packaging>
   <name>klamm-integrations</name>
   <description>The parent of klamm's integrations with Spring Kafka, Testcontainers and Quarkus.</description>

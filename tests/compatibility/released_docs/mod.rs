@@ -17,11 +17,18 @@ use tempfile::TempDir;
 
 use self::exceptions::Check;
 
-/// Returns a copy of the last release's docs, snippets and doc tests.
+/// Returns a copy of the last release's docs, snippets and doc tests. Its pages depend on today's
+/// version, as a project does after an upgrade.
 fn export() -> TempDir {
     let crates = ["crates/klamm", "crates/klamm-process"];
     let pages = ["README.md", "docs/guides", "docs/reference", "packages/*/README.md", "tests/src/install"];
-    releases::LAST.export(&[&crates[..], &pages].concat()).unwrap()
+    let release = releases::LAST.export(&[&crates[..], &pages].concat()).unwrap();
+    let docs = Docs::at(release.path());
+    for page in docs.pages().unwrap() {
+        let upgraded = docs.read(&page).unwrap().replace(releases::LAST.name, env!("CARGO_PKG_VERSION"));
+        std::fs::write(release.path().join(page), upgraded).unwrap();
+    }
+    release
 }
 
 fn failure_of_page(page: &str, result: Result<()>) -> Option<Failure> {

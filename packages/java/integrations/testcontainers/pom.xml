@@ -6,7 +6,7 @@
   <parent>
     <groupId>klamm</groupId>
     <artifactId>klamm-integrations</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>klamm-testcontainers</artifactId>
   <name>klamm-testcontainers</name>

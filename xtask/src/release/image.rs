@@ -88,7 +88,7 @@ fn require_docker() -> anyhow::Result<()> {
     );
     require("dockerd", "Debian's docker.io")?;
     require("docker", "Debian's docker.io")?;
-    require("docker-compose", "Docker Compose 2 or later under that name")?;
+    require("docker-compose", "the standalone Docker Compose 2 or later")?;
     require("ip", "Debian's iproute2")?;
     require("openssl", "Debian's openssl")?;
     toolchain::require(&testcontainers::TOOLCHAINS).context("cannot test the images with Testcontainers")

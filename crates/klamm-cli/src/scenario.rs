@@ -235,7 +235,8 @@ fn scenario_files(path: &Path) -> std::io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Reads and validates the scenario files. Reports their errors, and returns `None` if there are any.
+/// Reads and validates the scenario files. Reports their errors, and returns `None` if there are
+/// any.
 fn read_valid(paths: &[PathBuf], portable: bool, json: bool) -> std::io::Result<Option<Vec<NamedText>>> {
     let files = match read(paths) {
         Ok(files) => files,

@@ -102,7 +102,8 @@ impl Clients {
         }
     }
 
-    /// Runs one step of a client, then sends its requests and closes the connections that it released.
+    /// Runs one step of a client, then sends its requests and closes the connections that it
+    /// released.
     fn step(&mut self, now: &mut ClientContext<'_>, id: ClientId, event: ClientEvent) {
         let Some(RunningClient { client, brokers, history }) = self.clients.get_mut(&id) else { return };
         let mut actions = Actions::default();

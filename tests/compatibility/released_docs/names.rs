@@ -25,6 +25,8 @@ const READMES: [&str; 6] = [
 ];
 /// The page on which 0.6.0 lists the aliases for earlier releases, which are not promised.
 const OLD_NAMES: &str = "docs/reference/compatibility.md";
+/// The packages that start a path, as in `klamm::Cluster`. Internal fields had the same names.
+const PACKAGES: [&str; 2] = ["kafka", "klamm"];
 /// With fewer documented names than this, the patterns of an interface no longer fit its sources.
 const MIN_NAMES: usize = 5;
 
@@ -88,7 +90,7 @@ fn documented(release: &Path) -> Result<BTreeMap<Mention, String>> {
     for page in user_pages(&docs)? {
         for mut mention in mentions(&page, &docs.read(&page)?) {
             if let Mention::Name { interface, name } = &mut mention {
-                if !declared[interface].contains(name) {
+                if !declared[interface].contains(name) && !PACKAGES.contains(&name.as_str()) {
                     *interface = interface.fallback();
                 }
                 if !declared[interface].contains(name) {

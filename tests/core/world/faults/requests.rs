@@ -81,6 +81,7 @@ fn close_before_and_close_after_differ_in_handling() {
             "the producer retries without waiting for a timeout"
         );
         assert_eq!((harness.partition().log_end(), harness.fired(fault)), (Some(end), 1), "{action}");
+        assert_eq!(harness.world.closing_firings(), 1, "{action}");
     }
 }
 

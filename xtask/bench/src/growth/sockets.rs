@@ -108,11 +108,14 @@ pub(super) fn transactions(cluster: &Cluster<'_>, count: usize) -> Result<()> {
 }
 
 pub(super) fn faults(cluster: &Cluster<'_>, count: usize) -> Result<()> {
-    let mut connection = Connection::open(&cluster.leader()?)?;
+    let leader = cluster.leader()?;
     for _ in 0..count {
+        let mut connection = Connection::open(&leader)?;
         cluster.run("reject-produce t")?;
         load::produce_on(&mut connection, TOPIC).err().context("the fault did not fire")?;
         load::produce_on(&mut connection, TOPIC)?;
+        cluster.run("lose-ack t")?;
+        load::produce_on(&mut connection, TOPIC).err().context("the connection is still open")?;
     }
     Ok(())
 }

@@ -2,8 +2,7 @@
 
 use klamm_common::trace::cause::StopCause;
 use klamm_common::{ConnectionId, NodeId};
-use klamm_world::fault::RequestAction;
-use klamm_world::{Fault, Output};
+use klamm_world::Output;
 
 use super::State;
 use crate::net::listener::ListenerState;
@@ -73,7 +72,7 @@ impl State {
     }
 
     fn close_reason(&mut self, connection: ConnectionId, broker: NodeId) -> CloseReason {
-        let fired = self.world.faults().iter().filter(|info| closes(&info.fault)).map(|it| it.fired).sum();
+        let fired = self.world.closing_firings();
         if std::mem::replace(&mut self.fault_closes, fired) != fired {
             return CloseReason::Closed("closed by an injected fault");
         }
@@ -93,15 +92,4 @@ impl State {
             self.wakes.push(outbox.clone());
         }
     }
-}
-
-/// Returns whether a fault can close the connection of the request at which it fires.
-fn closes(fault: &Fault) -> bool {
-    let Fault::Request(fault) = fault else {
-        return matches!(fault, Fault::LimitApiVersion { .. });
-    };
-    matches!(
-        fault.action,
-        RequestAction::CloseBefore | RequestAction::CloseAfter | RequestAction::Truncate { .. }
-    )
 }

@@ -6,7 +6,7 @@ use klamm_common::{EventId, NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::fault::faulted_request::FaultedRequest;
-use crate::fault::{DiskFault, Fault, FaultId, FaultStatus, Hit, Path};
+use crate::fault::{DiskFault, Fault, FaultId, FaultStatus, Hit, Path, RequestAction};
 
 /// Every fault that was ever injected.
 #[derive(Debug, Clone, Default)]
@@ -15,6 +15,8 @@ pub struct Registry {
     armed: SortedSet<FaultId>,
     /// The nodes that have had bit rot, which outlasts its fault.
     corrupted_nodes: SortedSet<NodeId>,
+    /// The number of times that a fault which can close a connection has fired.
+    closing_firings: u64,
     /// The requests of the `FaultFired` events that the trace still has, in order.
     fired_requests: VecDeque<(EventId, FaultedRequest)>,
 }
@@ -54,6 +56,7 @@ impl Registry {
     ) {
         if let Some(entry) = self.all.get_mut(&id) {
             entry.fired += 1;
+            self.closing_firings += u64::from(closes_connection(&entry.fault));
         }
         if trace.is_enabled() {
             trace.record(at, node, TraceKind::FaultFired { fault: id.0, text: text() });
@@ -147,4 +150,19 @@ impl Registry {
     pub(crate) const fn corrupted_nodes(&self) -> &SortedSet<NodeId> {
         &self.corrupted_nodes
     }
+
+    pub(crate) const fn closing_firings(&self) -> u64 {
+        self.closing_firings
+    }
+}
+
+/// Returns whether a fault can close the connection of the request at which it fires.
+const fn closes_connection(fault: &Fault) -> bool {
+    let Fault::Request(fault) = fault else {
+        return matches!(fault, Fault::LimitApiVersion { .. });
+    };
+    matches!(
+        fault.action,
+        RequestAction::CloseBefore | RequestAction::CloseAfter | RequestAction::Truncate { .. }
+    )
 }

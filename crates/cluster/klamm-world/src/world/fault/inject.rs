@@ -67,6 +67,11 @@ impl World {
         self.faults.registry.corrupted_nodes().iter().copied()
     }
 
+    /// Returns the number of times that a fault which can close a connection has fired.
+    pub const fn closing_firings(&self) -> u64 {
+        self.faults.registry.closing_firings()
+    }
+
     /// Returns the status of one fault.
     pub fn fault(&self, id: FaultId) -> Option<FaultStatus> {
         let info = self.faults.registry.info(id)?;

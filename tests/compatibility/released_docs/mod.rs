@@ -12,7 +12,7 @@ mod rust;
 
 use anyhow::Result;
 use klamm_tests::install::{self, Docs, Failure, Guide, Transcripts};
-use klamm_tests::{java, releases, serve, toolchain, workspace};
+use klamm_tests::{java, releases, serve, toolchain};
 use tempfile::TempDir;
 
 use self::exceptions::Check;
@@ -74,7 +74,6 @@ fn command_line_quickstart_runs_as_written() {
 fn guides_of_the_packages_run_as_written() {
     let programs = [&java::PROGRAMS[..], &["go", "node", "npm", "python3"]].concat();
     if !toolchain::skip("the released guides", &programs) {
-        let _alone = workspace::lock("installed-jar").unwrap();
         follow(Check::Guide, &[Guide::PYTHON, Guide::JAVASCRIPT, Guide::JAVA, Guide::QUARKUS, Guide::GO]);
     }
 }
@@ -92,7 +91,6 @@ fn transcripts_are_true() {
     if toolchain::skip("the released transcripts", &programs) {
         return;
     }
-    let _alone = workspace::lock("installed-jar").unwrap();
     let (release, binary) = (export(), serve::binary().unwrap());
     let docs = Docs::at(release.path());
     let mut failures = Vec::new();

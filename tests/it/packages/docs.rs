@@ -1,7 +1,7 @@
 //! The examples in the documentation, which use the binary and the Python package.
 
 use klamm_tests::install::Transcripts;
-use klamm_tests::{install, java, serve, toolchain, workspace};
+use klamm_tests::{install, java, serve, toolchain};
 
 #[test]
 fn examples_print_what_their_pages_show() {
@@ -31,8 +31,6 @@ fn transcripts_of_the_service_guide_are_true() {
 #[test]
 #[ignore = "slow: installs packages into an empty project"]
 fn transcripts_of_the_junit_guide_are_true() {
-    // The test of the Java quickstart deletes the installed jar.
-    let _alone = workspace::lock("installed-jar").unwrap();
     follow(Transcripts::EXPLORE_JUNIT, &java::PROGRAMS);
 }
 

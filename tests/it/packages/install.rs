@@ -93,7 +93,6 @@ fn javascript_quickstart_runs_as_written() {
 #[ignore = "slow: installs packages into an empty project"]
 fn java_quickstart_runs_as_written() {
     if !toolchain::skip("the Java quickstart", &java::PROGRAMS) {
-        let _alone = workspace::lock("installed-jar").unwrap();
         follow(Guide::JAVA).unwrap();
     }
 }

@@ -93,8 +93,7 @@ impl Guide {
     pub const JAVA: Self = Self {
         name: "java",
         page: "docs/guides/quickstart-java.md",
-        // The jar of an earlier run must not hide a failed installation.
-        init: &["rm -rf /path/to/klamm/target/install/maven/klamm"],
+        init: &[],
         test: "mvn test",
         passed: "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0",
         edit: (r#""enable.idempotence", true"#, r#""enable.idempotence", false"#),
@@ -174,7 +173,7 @@ impl Guide {
     /// Fails if the page has a code block that cannot be run, or a command's result is
     /// unexpected.
     pub fn follow(&self, binary: Option<&Path>) -> Result<()> {
-        self.follow_in(&mut Project::new(self.name, binary)?).context(self.page)
+        self.follow_in(&mut Project::new(&Docs::current(), self.name, binary)?).context(self.page)
     }
 
     /// Follows a release's version of the page, unless it has today's instructions and recipes.
@@ -190,7 +189,7 @@ impl Guide {
         if contents == self.contents(&Docs::current())? {
             return Ok(());
         }
-        let mut project = Project::new(self.name, Some(binary))?;
+        let mut project = Project::new(released, self.name, Some(binary))?;
         // Up to 0.6.0, the Go quickstart starts in an existing module.
         let go_init = "go mod init orders";
         let creates_module = contents.instructions.contains(&Instruction::Run(go_init.to_owned()));

@@ -77,6 +77,10 @@ impl Docs {
         fs::read_to_string(self.root.join(page)).with_context(|| format!("cannot read {page}"))
     }
 
+    pub(super) fn is_current(&self) -> bool {
+        self.root == workspace::root()
+    }
+
     pub(super) fn has(&self, page: &str) -> bool {
         self.root.join(page).exists()
     }

@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use tempfile::TempDir;
 
 use super::DEADLINE;
+use super::page::Docs;
 use crate::process::{self, Finished, Running};
 use crate::{java, wait_until, workspace};
 
@@ -29,7 +30,8 @@ const DEFAULT_PORTS: [u16; 3] = [9092, 9093, 9094];
 
 /// A temporary project, with its own directory for installed binaries.
 pub(super) struct Project<'a> {
-    name: &'a str,
+    /// Identifies the log files and the Maven repository.
+    name: String,
     /// The binary that replaces the build in the commands that compile klamm.
     binary: Option<&'a Path>,
     /// The directory that [`EXPORT_PATH`] has added.
@@ -40,9 +42,15 @@ pub(super) struct Project<'a> {
 }
 
 impl<'a> Project<'a> {
-    /// Creates an empty directory. `name` identifies the log files.
-    pub(super) fn new(name: &'a str, binary: Option<&'a Path>) -> Result<Self> {
+    /// Creates an empty directory for the page `name` of these docs.
+    pub(super) fn new(docs: &Docs, name: &str, binary: Option<&'a Path>) -> Result<Self> {
+        let name = if docs.is_current() { name.to_owned() } else { format!("released-{name}") };
         let project = Self { name, binary, exported: None, server: None, home: tempfile::tempdir()? };
+        // The jars of an earlier run must not hide a failed installation.
+        let installed_jars = project.maven_repository().join("klamm");
+        if installed_jars.exists() {
+            fs::remove_dir_all(installed_jars)?;
+        }
         fs::create_dir(project.directory())?;
         fs::create_dir(project.home.path().join("bin"))?;
         Ok(project)
@@ -50,6 +58,12 @@ impl<'a> Project<'a> {
 
     fn directory(&self) -> PathBuf {
         self.home.path().join("orders")
+    }
+
+    /// Returns Maven's local repository. Projects run in parallel and install jars into it, so
+    /// each has its own.
+    fn maven_repository(&self) -> PathBuf {
+        workspace::root().join(TARGET_DIR).join("maven").join(&self.name)
     }
 
     /// Writes a file in the project.
@@ -94,7 +108,7 @@ impl<'a> Project<'a> {
 
     /// Runs a command that may fail.
     pub(super) fn try_run(&self, line: &str) -> Result<Finished> {
-        self.start(self.name, line)?.finish(DEADLINE)
+        self.start(&self.name, line)?.finish(DEADLINE)
     }
 
     /// Returns a command that has the effect of a `cargo install` command, without the build.
@@ -144,9 +158,9 @@ impl<'a> Project<'a> {
         own.extend(self.exported.clone());
         bash.env("PATH", std::env::join_paths(own.into_iter().chain(std::env::split_paths(&inherited)))?);
         bash.env_remove("KLAMM").env("CARGO_INSTALL_ROOT", home).env("BROWSER", "true");
-        // Share build artifacts and downloads between projects, but not with the user's own.
+        // Share build artifacts between projects, but not with the user's own.
         bash.env("CARGO_TARGET_DIR", root.join(TARGET_DIR));
-        bash.env("MAVEN_OPTS", format!("-Dmaven.repo.local={}", root.join("target/install/maven").display()));
+        bash.env("MAVEN_OPTS", format!("-Dmaven.repo.local={}", self.maven_repository().display()));
         Running::start(&format!("guide-{name}"), bash, &workspace::cache().join("logs"))
     }
 }

@@ -107,7 +107,7 @@ impl Transcripts {
     }
 
     fn follow_in(&self, docs: &Docs, binary: &Path) -> Result<()> {
-        let mut project = Project::new(self.name, Some(binary))?;
+        let mut project = Project::new(docs, self.name, Some(binary))?;
         self.install(docs, &mut project)?;
         let blocks = page::blocks(&docs.read(&self.page())?)?;
         let last = blocks.iter().rposition(|block| Transcript::parse(block).is_some());

@@ -22,6 +22,8 @@ const CLIENT_PACKAGES: [&str; 3] = ["klamm-compatibility", "klamm-scenarios-on-k
 const TIMEOUT: Duration = Duration::from_mins(5);
 /// The timeout for a test that may install and build other programs first.
 const CLIENT_TIMEOUT: Duration = Duration::from_mins(20);
+/// The timeout for a slow test. Some compile klamm and librdkafka, with a fifth of the machine.
+const SLOW_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// The variable that makes the client programs send a tenth of their 20,000 records for each codec.
 /// The slow tests run the programs with all of them.
@@ -178,7 +180,11 @@ fn select(arguments: &Arguments) -> Result<Selection> {
     let tests = all.into_iter().map(|ListedTest { binary, name, suite }| {
         let (mut command, is_slow) = (binaries.command(binary, &name), suite == Suite::Slow);
         command.envs((!is_slow).then_some(FEWER_RECORDS));
-        let timeout = if has_clients(&binary.package) || is_slow { CLIENT_TIMEOUT } else { TIMEOUT };
+        let timeout = match suite {
+            Suite::Slow => SLOW_TIMEOUT,
+            _ if has_clients(&binary.package) => CLIENT_TIMEOUT,
+            _ => TIMEOUT,
+        };
         let is_simulation = name.starts_with("simulator::");
         Test { command, timeout, is_simulation, name: format!("{} {name}", binary.package) }
     });

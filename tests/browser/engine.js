@@ -25,7 +25,8 @@ try {
   const responses = [];
   for (const name of files) {
     const text = readFileSync(join(root, name), "utf8");
-    responses.push(await page.evaluate(request => window.ask(request), JSON.stringify({ op: "run", name, text })));
+    const request = JSON.stringify({ op: "run", name, text, always_experiment: true });
+    responses.push(await page.evaluate(request => window.ask(request), request));
   }
   // The CLI reports the runs of all files in one document.
   const runs = responses.map(response => response.match(/^\{"passed":true,"runs":\[(.*)\]\}$/s)?.[1] ?? `run failed: ${response}`);

@@ -12,7 +12,7 @@ use klamm_diagnosis::report::views::{About, Why, partition};
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::report::json;
 use klamm_scenario::syntax::grammar::keywords_json;
-use klamm_scenario::{IncrementalRunner, OpenError, OpenOptions, ScenarioErrors};
+use klamm_scenario::{Experiments, IncrementalRunner, OpenError, OpenOptions, ScenarioErrors};
 use serde_json::{Value, json};
 
 use crate::recorded::{RecordedRun, ReplayResult};
@@ -89,8 +89,12 @@ impl Engine {
 
     fn dispatch(&mut self, request: Request) -> Result<Value, ErrorResponse> {
         Ok(match request {
-            Request::Run { name, text, seed, base } => {
-                scripts::run(&mut self.runner, &name, &text, base.as_deref(), options(seed))
+            Request::Run { name, text, seed, base, always_experiment } => {
+                let mut options = options(seed);
+                if always_experiment {
+                    options.experiments = Experiments::Always;
+                }
+                scripts::run(&mut self.runner, &name, &text, base.as_deref(), options)
             }
             Request::Check { name, text } => {
                 let errors = error_list(klamm_scenario::check(&name, &text).err().as_ref());

@@ -10,7 +10,15 @@ use crate::playback::Subject;
 #[serde(tag = "op", rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Request {
     /// Runs a scenario.
-    Run { name: String, text: String, seed: Option<u64>, base: Option<String> },
+    Run {
+        name: String,
+        text: String,
+        seed: Option<u64>,
+        base: Option<String>,
+        /// Whether a run that passes gets experiments too, as in `klamm scenario run --json`.
+        #[serde(default)]
+        always_experiment: bool,
+    },
     /// Validates a scenario.
     Check { name: String, text: String },
     /// Opens an interactive session.

@@ -217,6 +217,21 @@ mod tests {
         assert_eq!(cargo_run_arguments(&readme).unwrap(), ["run", "--", "serve"]);
     }
 
+    /// The default members have several binaries, so `cargo run` needs exactly one `default-run`.
+    #[test]
+    fn first_command_runs_klamm() {
+        let mut command = cargo_in(&workspace::root(), &["metadata", "--no-deps", "--format-version=1"]);
+        let metadata: serde_json::Value = serde_json::from_slice(&command.output().unwrap().stdout).unwrap();
+        let default_members = metadata["workspace_default_members"].as_array().unwrap();
+        let mut default_binaries = Vec::new();
+        for package in metadata["packages"].as_array().unwrap() {
+            if default_members.contains(&package["id"]) {
+                default_binaries.extend(package["default_run"].as_str());
+            }
+        }
+        assert_eq!(default_binaries, ["klamm"]);
+    }
+
     #[test]
     fn cpu_time_counts_only_children() {
         let stat = "7 (a) b) S 1 7 7 0 -1 4194560 90 80 0 0 11 12 300 45 20 0 1 0";

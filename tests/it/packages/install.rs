@@ -99,6 +99,14 @@ fn java_quickstart_runs_as_written() {
 
 #[test]
 #[ignore = "slow: installs packages into an empty project"]
+fn quarkus_guide_runs_as_written() {
+    if !toolchain::skip("the Quarkus guide", &java::PROGRAMS) {
+        follow(Guide::QUARKUS).unwrap();
+    }
+}
+
+#[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn go_quickstart_runs_as_written() {
     if !toolchain::skip("the Go quickstart", &["go"]) {
         follow(Guide::GO).unwrap();

@@ -16,7 +16,7 @@
     <quarkus.version>4.0.2.1</quarkus.version>
   </properties>
 
-  <!-- `cargo xtask release` with its check option tests this module with docs/guides/quarkus.md. -->
+  <!-- A slow test follows docs/guides/quarkus.md with this module. -->
   <dependencies>
     <dependency>
       <groupId>io.quarkus</groupId>

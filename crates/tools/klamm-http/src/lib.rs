@@ -5,6 +5,9 @@
 //! handler. Both request dispatch and the OpenAPI description use that table. The schemas of steps
 //! are generated from the scenario language's grammar table.
 
+// Checking that a connection's task is `Send` descends through the types of hyper and the cluster.
+#![recursion_limit = "256"]
+
 mod actions;
 mod body;
 mod broker_client;
